@@ -16,8 +16,8 @@ use provender_mirror::{Catalog, Entry, EntryId, Status, index};
 /// yields a generic 500.
 #[derive(Debug, Clone)]
 pub(super) struct RequestError {
-    status: StatusCode,
-    reason: String,
+    pub(super) status: StatusCode,
+    pub(super) reason: String,
 }
 
 impl RequestError {
@@ -34,16 +34,12 @@ impl RequestError {
         Self::new(StatusCode::NOT_FOUND, "unsigned, so it needs a `network_mirror` block")
     }
 
-    pub(super) fn status(&self) -> StatusCode {
-        self.status
-    }
-
-    pub(super) fn reason(&self) -> &str {
-        &self.reason
-    }
-
     pub(super) fn bad_request(reason: &str) -> Self {
         Self::new(StatusCode::BAD_REQUEST, reason)
+    }
+
+    pub(super) fn internal(reason: &str) -> Self {
+        Self::new(StatusCode::INTERNAL_SERVER_ERROR, reason)
     }
 
     pub(super) fn is_unknown_path(&self) -> bool {
@@ -99,7 +95,7 @@ impl RequestError {
 impl From<Diagnostic> for RequestError {
     fn from(error: Diagnostic) -> Self {
         tracing::warn!("{}", with_causes(&error));
-        Self::new(StatusCode::INTERNAL_SERVER_ERROR, "the server cannot read its mirror")
+        Self::internal("the server cannot read its mirror")
     }
 }
 

@@ -184,10 +184,7 @@ fn cannot_store(error: impl Into<Diagnostic>) -> RequestError {
     let error: Diagnostic = error.into();
     tracing::warn!("cannot store an upload: {}", with_causes(&error));
 
-    RequestError::new(
-        StatusCode::INTERNAL_SERVER_ERROR,
-        "the server cannot store the release; see its log",
-    )
+    RequestError::internal("the server cannot store the release; see its log")
 }
 
 /// The limit for the JSON line that starts an upload. It fits SHA256SUMS, its signature and a key

@@ -101,15 +101,15 @@ fn controls(root: &str, query: &str, can_sign_out: bool) -> Markup {
 
 /// Shows an error to a browser, which other clients get as plain text.
 pub(crate) fn error(request: &Parts, error: &RequestError) -> Response {
-    if error.status() == StatusCode::NOT_FOUND {
+    if error.status == StatusCode::NOT_FOUND {
         return not_found(request, &html! {});
     }
 
     let details = html! {
-        p { (sentence(error.reason())) }
-        @if error.status().is_server_error() { p { "The server's log has the cause." } }
+        p { (sentence(&error.reason)) }
+        @if error.status.is_server_error() { p { "The server's log has the cause." } }
     };
-    error_page(request, error.status(), "This page cannot be shown", &details)
+    error_page(request, error.status, "This page cannot be shown", &details)
 }
 
 /// The page for a 404. `details` may link to a page that does exist.

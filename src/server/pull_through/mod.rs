@@ -206,10 +206,7 @@ fn upstream_error(metrics: &Metrics, subject: &str, error: &Diagnostic) -> Reque
     warning!("{subject}").caused_by(error).with_hints(hints).warn();
 
     if kind == ErrorKind::Local {
-        return RequestError::new(
-            StatusCode::INTERNAL_SERVER_ERROR,
-            "the server cannot store this",
-        );
+        return RequestError::internal("the server cannot store this");
     }
 
     metrics.upstream_error();

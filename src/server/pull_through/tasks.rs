@@ -123,9 +123,7 @@ pub(super) async fn wait_for<V: Clone>(
     let value = task.wait_for(|value| value.as_ref().is_some_and(&condition)).await;
     let value = value.ok().and_then(|value| value.clone());
 
-    value.ok_or_else(|| {
-        RequestError::new(StatusCode::INTERNAL_SERVER_ERROR, "the server has failed")
-    })
+    value.ok_or_else(|| RequestError::internal("the server has failed"))
 }
 
 impl<K: Eq + Hash, V> Drop for TaskGuard<K, V> {

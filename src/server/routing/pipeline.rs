@@ -215,7 +215,7 @@ fn log_miss(route: &Route, request: &Parts, error: &RequestError) {
         || matches!(route, Route::Unqualified(_) | Route::Git(..) | Route::Catalog(_));
 
     if is_package {
-        tracing::info!("{}: {}", error.reason(), request.uri.path().escape_default());
+        tracing::info!("{}: {}", error.reason, request.uri.path().escape_default());
     }
 }
 

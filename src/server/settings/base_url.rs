@@ -14,12 +14,8 @@ use provender_foundation::diagnostic::{ShellWords, shell};
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct BaseUrl(Arc<Url>);
 
-/// A text that is not a [`BaseUrl`].
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error(
-    "expected a URL such as `https://mirror.example.com/`, without login or special characters"
-)]
-pub struct BaseUrlError;
+const INVALID_URL: &str =
+    "expected a URL such as `https://mirror.example.com/`, without login or special characters";
 
 impl BaseUrl {
     /// The URL of a listening socket, for clients on the same machine.
@@ -50,16 +46,16 @@ impl BaseUrl {
 }
 
 impl FromStr for BaseUrl {
-    type Err = BaseUrlError;
+    type Err = &'static str;
 
-    fn from_str(text: &str) -> Result<Self, BaseUrlError> {
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
         let url = Url::parse(&format!("{}/", text.trim_end_matches('/')));
         let is_plain = |c: char| c.is_ascii_alphanumeric() || "-._~:/[]".contains(c);
         let is_valid = |url: &Url| {
             matches!(url.scheme(), "http" | "https") && url.as_str().chars().all(is_plain)
         };
 
-        url.ok().filter(is_valid).map(|url| Self(url.into())).ok_or(BaseUrlError)
+        url.ok().filter(is_valid).map(|url| Self(url.into())).ok_or(INVALID_URL)
     }
 }
 

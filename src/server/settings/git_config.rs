@@ -15,9 +15,8 @@ pub(super) struct GitRules {
     excluded: BTreeSet<String>,
 }
 
-#[derive(Debug, thiserror::Error)]
-#[error("`exclude` takes HOST or HOST/OWNER, with a git host of this mirror")]
-pub(super) struct InvalidExclusion;
+const INVALID_EXCLUSION: &str =
+    "`exclude` takes HOST or HOST/OWNER, with a git host of this mirror";
 
 impl GitRules {
     pub(super) fn is_empty(&self) -> bool {
@@ -44,17 +43,17 @@ impl GitRules {
     }
 
     /// Stops redirecting `HOST`, or the repositories below `HOST/OWNER`.
-    pub(super) fn exclude(&mut self, name: &str) -> Result<(), InvalidExclusion> {
+    pub(super) fn exclude(&mut self, name: &str) -> Result<(), &'static str> {
         let name = name.trim_end_matches('/');
         if !is_plain(name) {
-            return Err(InvalidExclusion);
+            return Err(INVALID_EXCLUSION);
         }
 
         if let Some((host, owner)) = name.split_once('/') {
-            let prefixes = self.hosts.get(host).ok_or(InvalidExclusion)?;
+            let prefixes = self.hosts.get(host).ok_or(INVALID_EXCLUSION)?;
             self.excluded.extend(prefixes.iter().map(|prefix| format!("{prefix}{owner}/")));
         } else {
-            self.hosts.remove(name).ok_or(InvalidExclusion)?;
+            self.hosts.remove(name).ok_or(INVALID_EXCLUSION)?;
         }
 
         Ok(())

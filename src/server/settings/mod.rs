@@ -23,7 +23,7 @@ pub(super) use instructions::SetupStep;
 pub use web_server::{SettingsKind, SettingsReport, SettingsRequest, mirror_settings};
 
 use provender_foundation::address::{Hostname, ProviderAddr};
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_mirror::catalog::{ModuleRelease, ProviderRelease};
 use provender_mirror::{Catalog, CatalogId, EntryContents, Mirror, MirrorPath, index};
 
@@ -59,10 +59,6 @@ enum HostKind {
     Unknown,
 }
 
-#[derive(Debug, thiserror::Error)]
-#[error("`{0}` is not a registry of this mirror")]
-pub(crate) struct UnknownRegistry(Hostname);
-
 impl ClientSettings {
     /// Reads all catalogs.
     pub(crate) async fn read(mirror: &Mirror) -> Result<Self, Diagnostic> {
@@ -83,8 +79,10 @@ impl ClientSettings {
     }
 
     /// Redirects the registry `host`, whatever else it offers.
-    pub(crate) fn include(&mut self, host: &Hostname) -> Result<(), UnknownRegistry> {
-        let kind = self.registries.get_mut(host).ok_or_else(|| UnknownRegistry(host.clone()))?;
+    pub(crate) fn include(&mut self, host: &Hostname) -> Result<(), Diagnostic> {
+        let unknown =
+            || ErrorKind::Usage.error(format!("`{host}` is not a registry of this mirror"));
+        let kind = self.registries.get_mut(host).ok_or_else(unknown)?;
         *kind = HostKind::Registry;
         Ok(())
     }

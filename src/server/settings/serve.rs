@@ -53,10 +53,7 @@ pub(crate) async fn git_config(
     let url = &base_url(request)?;
     let mut settings = ClientSettings::for_server(state, url).await?;
     for name in parameters(request, "exclude") {
-        settings
-            .git
-            .exclude(&name)
-            .map_err(|error| RequestError::bad_request(&error.to_string()))?;
+        settings.git.exclude(&name).map_err(RequestError::bad_request)?;
     }
 
     let mut text = settings.git_config(url);

@@ -8,7 +8,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::Diagnostic;
 use provender_mirror::existing_mirror;
 use provender_mirror::layout::{CATALOGS_DIR, MODULE_ARCHIVE, UNLISTED_DIR};
 use provender_packages::context::{MirrorAccess, RunContext};
@@ -63,7 +63,7 @@ pub async fn mirror_settings(
 
     let mut settings = ClientSettings::read(&mirror).await?;
     for host in request.include {
-        settings.include(host).map_err(|error| ErrorKind::Usage.error(error.to_string()))?;
+        settings.include(host)?;
     }
 
     let content = match request.kind {
