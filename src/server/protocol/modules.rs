@@ -51,7 +51,8 @@ pub(crate) async fn get(
 
     match route {
         ModuleRoute::Versions => {
-            let render = |catalog: &Catalog| stored_versions(catalog, None, state);
+            let render =
+                |catalog: &Catalog| module_versions(catalog, &UpstreamVersions::new(), None, state);
             let body = stored.document(Some(DocumentKey::ModuleList), render)?;
             Ok(Reply::List(body))
         }
@@ -86,17 +87,8 @@ pub(crate) async fn send_version(
     send_listed(state, catalog, &entry, &path, request).await
 }
 
-/// Renders a module's `versions` document from its catalog alone.
-pub(crate) fn stored_versions(
-    catalog: &Catalog,
-    warning: Option<&str>,
-    state: &ServerState,
-) -> Result<Bytes, RequestError> {
-    module_versions(catalog, &UpstreamVersions::new(), warning, state)
-        .ok_or_else(RequestError::not_found)
-}
-
-/// Renders a module's `versions` document from its catalog and the `upstream` versions.
+/// Renders a module's `versions` document from its catalog and the `upstream` versions. Fails with
+/// 404 if it would be empty.
 ///
 /// The tools show a reason only for a refused `download`, so the list also has the denied and
 /// held-back versions that are older than every listed release. A constraint that selects one of
@@ -106,7 +98,7 @@ pub(crate) fn module_versions(
     upstream: &UpstreamVersions,
     warning: Option<&str>,
     state: &ServerState,
-) -> Option<Bytes> {
+) -> Result<Bytes, RequestError> {
     let stored = catalog.entries().filter_map(|entry| {
         let EntryContents::Module(release) = entry.contents() else { return None };
         let is_known = release.package.is_some() || !entry.status().is_listed();
@@ -156,12 +148,12 @@ pub(crate) fn module_versions(
     };
     let versions: Vec<_> = offered.into_iter().map(describe).collect();
     if versions.is_empty() {
-        return None;
+        return Err(RequestError::not_found());
     }
 
     let mut document = json!({ "modules": [{ "versions": versions }] });
     if let Some(warning) = warning {
         document["warnings"] = json!([warning]);
     }
-    Some(document.to_string().into())
+    Ok(document.to_string().into())
 }

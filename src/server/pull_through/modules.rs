@@ -24,7 +24,7 @@ use provender_packages::module::{ModuleDownloadError, ModuleResolver};
 use crate::capacity::Pull;
 use crate::error::RequestError;
 use crate::monitoring::metrics::mark_miss;
-use crate::protocol::modules::{UpstreamVersions, module_versions, send_version, stored_versions};
+use crate::protocol::modules::{UpstreamVersions, module_versions, send_version};
 use crate::protocol::reply::{Reply, Urls};
 use crate::pull_through::monitor::UpstreamMonitor;
 use crate::pull_through::version_lists::OUTAGE_WARNING;
@@ -144,7 +144,8 @@ impl<'m> UpstreamModule<'m> {
         let deadline = Instant::now() + LIST_TIMEOUT;
         let versions = match self.versions(None).await {
             Err(_) if !self.catalog.has_only_denials() => {
-                return stored_versions(&self.catalog, Some(OUTAGE_WARNING), self.state);
+                let none = UpstreamVersions::new();
+                return module_versions(&self.catalog, &none, Some(OUTAGE_WARNING), self.state);
             }
             versions => versions?,
         };
@@ -156,7 +157,7 @@ impl<'m> UpstreamModule<'m> {
         let ids: Vec<_> = versions.keys().cloned().map(EntryId::Module).collect();
         policy.fetch_release_dates(catalog, ids, deadline, date).await;
 
-        module_versions(catalog, &versions, None, self.state).ok_or_else(RequestError::not_found)
+        module_versions(catalog, &versions, None, self.state)
     }
 
     /// The registry's list. It is requested again if it lacks the `required` version.
