@@ -3,7 +3,7 @@
 use std::io::{self, Read as _};
 use std::sync::Arc;
 
-use axum::body::{Body, to_bytes};
+use axum::body::Body;
 use axum::http::StatusCode;
 use axum::http::header::{CACHE_CONTROL, CONTENT_ENCODING, CONTENT_TYPE};
 use axum::http::request::Parts;
@@ -23,7 +23,7 @@ use crate::error::RequestError;
 use crate::monitoring::metrics::mark_miss;
 use crate::protocol::files;
 use crate::pull_through;
-use crate::routing::request::{decode_path, header_text};
+use crate::routing::request::{decode_path, header_text, read_body};
 use crate::routing::routes::GitRoute;
 use crate::state::ServerState;
 
@@ -87,10 +87,13 @@ pub(crate) async fn read_request(
     request: &Parts,
     body: Body,
 ) -> Result<Option<Bytes>, RequestError> {
-    match route {
-        GitRoute::Refs => Ok(None),
-        GitRoute::UploadPack => read_body(request, body).await.map(Some),
+    if matches!(route, GitRoute::Refs) {
+        return Ok(None);
     }
+
+    let body = read_body(body, MAX_REQUEST_LEN).await?;
+    let is_compressed = header_text(&request.headers, CONTENT_ENCODING) == Some("gzip");
+    Ok(Some(if is_compressed { decompress(&body)? } else { body }))
 }
 
 /// The response with the `output` of `git upload-pack`.
@@ -102,15 +105,6 @@ pub(crate) fn response(route: GitRoute, output: Body) -> Response {
 
     let content_type = format!("application/x-{SERVICE}-{kind}");
     ([(CONTENT_TYPE, content_type.as_str()), (CACHE_CONTROL, "no-cache")], output).into_response()
-}
-
-async fn read_body(request: &Parts, body: Body) -> Result<Bytes, RequestError> {
-    let body = to_bytes(body, MAX_REQUEST_LEN).await.map_err(|_| {
-        RequestError::new(StatusCode::PAYLOAD_TOO_LARGE, "the request is too large or incomplete")
-    })?;
-
-    let is_compressed = header_text(&request.headers, CONTENT_ENCODING) == Some("gzip");
-    if is_compressed { decompress(&body) } else { Ok(body) }
 }
 
 pub(crate) fn protocol(request: &Parts) -> WireProtocol {

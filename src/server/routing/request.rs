@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::net::IpAddr;
 use std::num::NonZeroUsize;
 
+use axum::body::{Body, Bytes, to_bytes};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, StatusCode, header};
 use lru::LruCache;
@@ -71,6 +72,14 @@ pub(crate) fn decode_path(path: &str) -> Result<MirrorPath, RequestError> {
     }
 
     MirrorPath::new(&decoded).ok_or_else(invalid)
+}
+
+/// Reads a whole body. Fails with 413 if it has more than `max_len` bytes, or ends too early.
+pub(crate) async fn read_body(body: Body, max_len: usize) -> Result<Bytes, RequestError> {
+    let reason = "the request is too large or incomplete";
+    to_bytes(body, max_len)
+        .await
+        .map_err(|_| RequestError::new(StatusCode::PAYLOAD_TOO_LARGE, reason))
 }
 
 /// The value of a header, if it is text.

@@ -188,7 +188,8 @@ impl Route {
         if let Some(path) = uri.path().strip_prefix("/git/")
             && (method == Method::POST || path.ends_with("/info/refs"))
         {
-            return Self::from_git_path(method, path, query);
+            let (address, route) = GitRoute::parse(method, path, query)?;
+            return Ok(Self::Git(address.to_owned(), route));
         }
         if let Some(route) = SignInRoute::parse(method, uri.path()) {
             return Ok(Self::SignIn(route));
@@ -266,11 +267,8 @@ impl Route {
         let name = catalog.join("/");
         if rest == ["catalog.json"] {
             let is_rules = name == CatalogId::RULES.to_string();
-            return Some(Self::Catalog(if is_rules {
-                CatalogId::RULES
-            } else {
-                name.parse().ok()?
-            }));
+            let id = if is_rules { CatalogId::RULES } else { name.parse().ok()? };
+            return Some(Self::Catalog(id));
         }
 
         let id: CatalogId = name.parse().ok()?;
@@ -286,25 +284,6 @@ impl Route {
                 Self::SourceFile(id, path)
             }
         })
-    }
-
-    pub(crate) fn from_git_path(
-        method: &Method,
-        path: &str,
-        query: &str,
-    ) -> Result<Self, RequestError> {
-        if let Some(address) = path.strip_suffix("/info/refs")
-            && (method == Method::GET || method == Method::HEAD)
-            && query == "service=git-upload-pack"
-        {
-            return Ok(Self::Git(address.to_owned(), GitRoute::Refs));
-        }
-        if let Some(address) = path.strip_suffix("/git-upload-pack") {
-            return Ok(Self::Git(address.to_owned(), GitRoute::UploadPack));
-        }
-
-        let reason = "this mirror allows only fetching, by the smart protocol";
-        Err(RequestError::new(StatusCode::FORBIDDEN, reason))
     }
 
     /// Whether the route needs no token. A 401 from discovery would end `terraform login`.
@@ -388,6 +367,28 @@ impl ModuleRoute {
             [version, MODULE_ARCHIVE] => normalize(version).map(Self::Package),
             _ => None,
         }
+    }
+}
+
+impl GitRoute {
+    /// Splits the `path` below `/git/` into the repository's address and the route.
+    pub(crate) fn parse<'p>(
+        method: &Method,
+        path: &'p str,
+        query: &str,
+    ) -> Result<(&'p str, Self), RequestError> {
+        if let Some(address) = path.strip_suffix("/info/refs")
+            && (method == Method::GET || method == Method::HEAD)
+            && query == "service=git-upload-pack"
+        {
+            return Ok((address, Self::Refs));
+        }
+        if let Some(address) = path.strip_suffix("/git-upload-pack") {
+            return Ok((address, Self::UploadPack));
+        }
+
+        let reason = "this mirror allows only fetching, by the smart protocol";
+        Err(RequestError::new(StatusCode::FORBIDDEN, reason))
     }
 }
 

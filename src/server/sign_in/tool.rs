@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use axum::body::{Body, to_bytes};
+use axum::body::Body;
 use axum::http::StatusCode;
 use axum::http::request::Parts;
 use axum::response::{IntoResponse, Redirect, Response};
@@ -14,7 +14,7 @@ use provender_protocols::login::{PkceVerifier, redirect_uri};
 
 use crate::error::RequestError;
 use crate::protocol::reply::{Reply, to_json};
-use crate::routing::request::{form_field, query_parameter};
+use crate::routing::request::{form_field, query_parameter, read_body};
 use crate::routing::routes::SignInRoute;
 use crate::settings::BaseUrl;
 use crate::sign_in::issuer::Grant;
@@ -129,9 +129,7 @@ pub(super) async fn token(
     request: &Parts,
     body: Body,
 ) -> Result<Response, RequestError> {
-    let form = to_bytes(body, MAX_FORM_LEN).await.map_err(|_| {
-        RequestError::new(StatusCode::PAYLOAD_TOO_LARGE, "the request is too large or incomplete")
-    })?;
+    let form = read_body(body, MAX_FORM_LEN).await?;
 
     if form_field(&form, "grant_type").as_deref() != Some("authorization_code") {
         return Ok(oauth_error("unsupported_grant_type", "only `authorization_code` is supported"));

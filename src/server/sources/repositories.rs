@@ -22,7 +22,7 @@ use provender_protocols::git::GitSource;
 use crate::error::RequestError;
 use crate::protocol::git;
 use crate::routing::request::header_text;
-use crate::routing::routes;
+use crate::routing::routes::GitRoute;
 use crate::sources::units::ref_of_download;
 use crate::sources::{Decision, SourceState};
 
@@ -124,12 +124,8 @@ pub(super) async fn respond(
     state.check_token(request)?;
 
     let query = request.uri.query().unwrap_or_default();
-    let routes::Route::Git(address, route) =
-        routes::Route::from_git_path(&request.method, path, query)?
-    else {
-        return Err(RequestError::not_found());
-    };
-    let (source, git) = parse_source(&address, None).ok_or_else(RequestError::not_found)?;
+    let (address, route) = GitRoute::parse(&request.method, path, query)?;
+    let (source, git) = parse_source(address, None).ok_or_else(RequestError::not_found)?;
     let body = git::read_request(route, request, body).await?;
 
     let upload_pack = async |downloads: &MirrorDownloads| {
