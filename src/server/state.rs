@@ -69,7 +69,7 @@ pub(super) struct ServerState {
 impl ServerState {
     /// Whether `host` is an upstream registry.
     pub(super) fn pulls_from(&self, host: &Hostname) -> bool {
-        self.pull_through.as_ref().is_some_and(|pull| pull.upstreams.has_registry(host))
+        self.pull_through.as_ref().is_some_and(|pull| pull.upstreams.registries.contains(host))
     }
 
     /// The catalog with its current statuses, which is empty if the mirror lacks it.

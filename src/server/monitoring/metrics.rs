@@ -33,7 +33,7 @@ pub(crate) struct Metrics {
     hits: IntCounter,
     misses: IntCounter,
     sent_bytes: IntCounter,
-    upstream_errors: IntCounter,
+    pub(crate) upstream_errors: IntCounter,
     refusals: IntCounterVec,
     hit_durations: Histogram,
     miss_durations: Histogram,
@@ -81,10 +81,6 @@ impl Metrics {
         if status.is_client_error() || status.is_server_error() {
             self.refusals.with_label_values(&[status.as_str()]).inc();
         }
-    }
-
-    pub(crate) fn upstream_error(&self) {
-        self.upstream_errors.inc();
     }
 
     /// The response to `/metrics`. Without `usage`, it lacks the metrics of the storage.

@@ -187,8 +187,8 @@ fn upstream_source(
     let host: Hostname = name.parse().ok()?;
 
     // Other spellings of the host would have another catalog.
-    if !upstream.upstreams.has_git_host(&host) || !host.for_comparison().eq_ignore_ascii_case(name)
-    {
+    let is_canonical = host.for_comparison().eq_ignore_ascii_case(name);
+    if !upstream.upstreams.git_hosts.contains(&host) || !is_canonical {
         return None;
     }
 

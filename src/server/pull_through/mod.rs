@@ -209,7 +209,7 @@ fn upstream_error(metrics: &Metrics, subject: &str, error: &Diagnostic) -> Reque
         return RequestError::internal("the server cannot store this");
     }
 
-    metrics.upstream_error();
+    metrics.upstream_errors.inc();
     let reason = if kind == ErrorKind::Verification {
         "the upstream's response failed verification; see the server's log"
     } else {

@@ -30,7 +30,6 @@ pub(crate) struct OriginClients {
     pub(crate) discovery: Arc<DiscoveryClient>,
     pub(crate) tool: Tool,
     pub(crate) http: Client,
-    pub(crate) package_retry: RetryPolicy,
     pub(crate) expired_keys: ExpiredKeyPolicy,
     pub(crate) enforcement: GpgEnforcement,
 }
@@ -44,7 +43,7 @@ impl OriginClients {
     pub(super) fn downloader<'r>(&'r self, reporter: &'r dyn Reporter) -> ProviderDownloader<'r> {
         ProviderDownloader {
             http: &self.http,
-            retry: self.package_retry,
+            retry: self.modules.downloader.retry,
             signatures: SignaturePolicy::SourceDefault,
             cache: None,
             expired_keys: self.expired_keys,
@@ -125,7 +124,6 @@ fn build_factory(
             discovery,
             tool,
             http: http.clone(),
-            package_retry: downloader.retry,
             expired_keys,
             enforcement: policy.enforcement,
         }

@@ -249,15 +249,13 @@ impl DownloadReader {
     }
 
     fn check(&self, progress: Option<&PullProgress>) -> io::Result<()> {
-        match progress {
-            Some(progress)
-                if progress.restarts == self.restarts
-                    && !matches!(progress.result, Some(Err(_))) =>
-            {
-                Ok(())
-            }
-            _ => Err(io::Error::other("the download from the upstream has failed")),
+        let is_intact = progress.is_some_and(|progress| {
+            progress.restarts == self.restarts && !matches!(progress.result, Some(Err(_)))
+        });
+        if is_intact {
+            return Ok(());
         }
+        Err(io::Error::other("the download from the upstream has failed"))
     }
 }
 

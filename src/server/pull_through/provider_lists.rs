@@ -183,8 +183,7 @@ fn apply_rules<'v>(
         let deprecation = rules.deprecation(&catalog, &id).or(offered.deprecation.clone());
         if deprecation.is_some() {
             // The upstream offers a pruned version again, so its deprecation has to show.
-            if catalog.get(&id).is_some_and(|entry| matches!(entry.status(), Status::Pruned { .. }))
-            {
+            if catalog.get(&id).is_some_and(|entry| entry.status().is_pruned()) {
                 catalog.leave_out(&id);
             }
             catalog.deprecate(&id, deprecation);

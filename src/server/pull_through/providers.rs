@@ -328,7 +328,7 @@ impl<'a> Provider<'a> {
             format!("{confirm}, then add it to the file that `--keys` names")
         };
 
-        self.state.metrics.upstream_error();
+        self.state.metrics.upstream_errors.inc();
         self.monitor().report_refusal(&entry, untrusted.to_string(), remedy);
         RequestError::new(StatusCode::BAD_GATEWAY, format!("{untrusted}; see the server's log"))
     }

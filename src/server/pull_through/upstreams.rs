@@ -37,15 +37,10 @@ impl Upstreams {
     /// Like [`Self::new`], without the default hosts.
     pub(crate) fn only(named: &[Hostname]) -> Self {
         let hosts: BTreeSet<_> = named.iter().cloned().collect();
-        let mut registries = hosts.clone();
-        let mut git_hosts = hosts;
 
         // GitHub is not a registry, and the public registries are not git servers.
         let defaults = Self::new(&[]);
-        registries.retain(|host| !defaults.has_git_host(host));
-        git_hosts.retain(|host| !defaults.has_registry(host));
-
-        Self { registries, git_hosts }
+        Self { registries: &hosts - &defaults.git_hosts, git_hosts: &hosts - &defaults.registries }
     }
 
     /// The registries and git servers, sorted.
@@ -55,16 +50,7 @@ impl Upstreams {
 
     /// Whether `host` is an upstream without being named.
     pub(crate) fn is_default(host: &Hostname) -> bool {
-        let defaults = Self::new(&[]);
-        defaults.has_registry(host) || defaults.has_git_host(host)
-    }
-
-    pub(crate) fn has_registry(&self, host: &Hostname) -> bool {
-        self.registries.contains(host)
-    }
-
-    pub(crate) fn has_git_host(&self, host: &Hostname) -> bool {
-        self.git_hosts.contains(host)
+        Self::new(&[]).hosts().any(|default| default == host)
     }
 }
 
