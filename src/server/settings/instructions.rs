@@ -55,31 +55,26 @@ impl<'u> ClientSetup<'u> {
     }
 
     pub(crate) fn tools_step(&self) -> SetupStep {
-        let download = self.download(CLI_CONFIG_PATH, &CLI_CONFIG_FILE);
+        let create_dir = if self.requires_token {
+            "mkdir -p ~/.terraform.d && chmod 700 ~/.terraform.d"
+        } else {
+            "mkdir -p ~/.terraform.d"
+        };
+        let mut commands = vec![create_dir.to_owned()];
 
-        if self.has_sign_in {
+        let title = if self.has_sign_in {
             let host = self.url.as_url().authority();
             let print_token = shell::literal("provender auth token").value(host).into_line();
-            SetupStep {
-                title: "To make `terraform` and `tofu` also take other registries' packages from here, run",
-                commands: format!(
-                    "mkdir -p ~/.terraform.d && chmod 700 ~/.terraform.d\n\
-                     TOKEN=$({print_token})\n{download}"
-                ),
-            }
+            commands.push(format!("TOKEN=$({print_token})"));
+            "To make `terraform` and `tofu` also take other registries' packages from here, run"
         } else if self.requires_token {
-            SetupStep {
-                title: "To use this mirror with `terraform` or `tofu`, set `TOKEN` to your token and run",
-                commands: format!(
-                    "mkdir -p ~/.terraform.d && chmod 700 ~/.terraform.d\n{download}"
-                ),
-            }
+            "To use this mirror with `terraform` or `tofu`, set `TOKEN` to your token and run"
         } else {
-            SetupStep {
-                title: "To use this mirror with `terraform` or `tofu`, run on each client",
-                commands: format!("mkdir -p ~/.terraform.d\n{download}"),
-            }
-        }
+            "To use this mirror with `terraform` or `tofu`, run on each client"
+        };
+
+        commands.push(self.download(CLI_CONFIG_PATH, &CLI_CONFIG_FILE));
+        SetupStep { title, commands: commands.join("\n") }
     }
 
     /// The step that redirects git to the mirror, only in the directories where modules are
