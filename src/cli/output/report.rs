@@ -44,6 +44,9 @@ pub(crate) trait Report: Serialize {
 /// A command without a result.
 impl Report for () {}
 
+/// The packages that were finished before a command failed, which only the JSON document has.
+impl Report for Option<SummaryDocument> {}
+
 /// A type-erased [`Report`]. The `Serialize` bound rules out `dyn Report`.
 pub(crate) struct AnyReport {
     print: Box<PrintReport>,
@@ -68,7 +71,7 @@ impl AnyReport {
         let packages = printer.take_finished();
         let finished = (!packages.is_empty()).then(|| SummaryDocument::from_rows(packages));
 
-        Self::new(FailureReport { finished, error })
+        Self { errors: vec![error], ..Self::new(finished) }
     }
 
     /// Prints the wrapped report with [`Printer::report`], and returns the most severe error kind.
@@ -81,21 +84,6 @@ impl AnyReport {
     ) -> Option<ErrorKind> {
         self.errors.extend(panic);
         (self.print)(printer, command, &self.errors)
-    }
-}
-
-#[derive(Serialize)]
-#[serde(transparent)]
-struct FailureReport {
-    /// The packages that were finished before the error, for the JSON document.
-    finished: Option<SummaryDocument>,
-    #[serde(skip)]
-    error: Diagnostic,
-}
-
-impl Report for FailureReport {
-    fn errors(&self) -> Vec<Diagnostic> {
-        vec![self.error.clone()]
     }
 }
 
