@@ -11,9 +11,10 @@ use provender_exec::{Invocation, ToolProgram, is_git, is_terragrunt, is_unit_gat
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::process::run_if_detaching;
 use provender_foundation::secret::register_address;
-use provender_project::check;
+use provender_project::{available_versions, check, diff};
 use provender_settings::Environment;
 
+use crate::commands::completions::completion_script;
 use crate::compatibility::translate_args;
 use crate::credentials_helper::{is_helper_call, run_helper};
 use crate::definition::{Cli, Command};
@@ -120,7 +121,10 @@ async fn dispatch(session: &Session<'_>, cli: &Cli) -> Result<AnyReport, Diagnos
         Command::Check(_) => Box::pin(check(session)).await.map(AnyReport::new),
         Command::Outdated(args) => Box::pin(args.run(session)).await.map(AnyReport::new),
         Command::Upgrade(args) => Box::pin(args.run(session)).await.map(AnyReport::new),
-        Command::Diff(args) => Box::pin(args.run(session)).await.map(AnyReport::new),
+        Command::Diff(args) => {
+            let report = diff(session, args.old.as_deref(), args.new.as_deref());
+            Box::pin(report).await.map(AnyReport::new)
+        }
         Command::Tree(args) => Box::pin(args.run(session)).await.map(AnyReport::new),
         Command::List(args) => Box::pin(args.run(session)).await,
         Command::Mirror(args) => Box::pin(args.run(session)).await,
@@ -129,11 +133,13 @@ async fn dispatch(session: &Session<'_>, cli: &Cli) -> Result<AnyReport, Diagnos
         Command::Login(args) => Box::pin(args.run(session)).await.map(AnyReport::new),
         Command::Logout(args) => Box::pin(args.run(session)).await.map(AnyReport::new),
         Command::Auth(args) => Box::pin(args.run(session)).await,
-        Command::Versions(args) => Box::pin(args.run(session)).await.map(AnyReport::new),
+        Command::Versions(args) => {
+            Box::pin(available_versions(session, &args.address)).await.map(AnyReport::new)
+        }
         Command::Explain(args) => Box::pin(args.run(session)).await.map(AnyReport::new),
         Command::Cache(args) => Box::pin(args.run(session)).await,
         Command::Completions(args) => {
-            args.run(session, Cli::command());
+            session.printer.document(&completion_script(Cli::command(), args.shell));
             Ok(AnyReport::new(()))
         }
         Command::Man(args) => args.run(session, Cli::command()).map(AnyReport::new),

@@ -120,6 +120,6 @@ fn prepare_server<'s>(
 ) -> Result<Option<SourceServer<'s>>, Diagnostic> {
     let Some(server) = SourceServer::bind(session, terragrunt)? else { return Ok(None) };
 
-    command.use_mirror(server.served())?;
+    command.use_mirror(&server.served)?;
     Ok(Some(server))
 }

@@ -98,7 +98,7 @@ impl LoginArgs {
         );
         let request = LoginRequest { host, token_source, is_tool_named };
 
-        let dialog = Arc::new(TerminalDialog::new(session.printer.clone()));
+        let dialog = Arc::new(TerminalDialog { printer: session.printer.clone() });
         log_in(&auth, &request, dialog).await
     }
 }

@@ -5,7 +5,7 @@ use clap::Args;
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::context::Recursion;
-use provender_project::{ExplainReport, VersionsReport, available_versions, explain_provider};
+use provender_project::{ExplainReport, explain_provider};
 
 use crate::args::SourceArgs;
 use crate::session::{CommandOptions, Session};
@@ -25,10 +25,6 @@ pub(crate) struct VersionsArgs {
 impl VersionsArgs {
     pub(crate) fn options(&self) -> CommandOptions<'_> {
         CommandOptions { source: self.source.source(), ..CommandOptions::default() }
-    }
-
-    pub(crate) async fn run(&self, session: &Session<'_>) -> Result<VersionsReport, Diagnostic> {
-        available_versions(session, &self.address).await
     }
 }
 

@@ -1,7 +1,8 @@
 //! The commands, each with its clap arguments and its `run`.
 //!
 //! `run` converts the arguments into a request, calls the library, and returns the command's
-//! report. `cli::run` prints the report and derives the exit code from it.
+//! report. `cli::run` prints the report and derives the exit code from it. It calls the library
+//! itself for a command whose arguments need no conversion.
 
 pub(crate) mod auth;
 pub(crate) mod cache;

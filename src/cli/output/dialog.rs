@@ -18,15 +18,8 @@ const MAX_ANSWER_BYTES: u64 = 64 << 10;
 
 /// Prompts the user on the terminal. Without a terminal, each line of standard input answers one
 /// prompt.
-#[derive(Clone)]
 pub(crate) struct TerminalDialog {
-    printer: Printer,
-}
-
-impl TerminalDialog {
-    pub(crate) fn new(printer: Printer) -> Self {
-        Self { printer }
-    }
+    pub(crate) printer: Printer,
 }
 
 impl LoginDialog for TerminalDialog {

@@ -56,7 +56,8 @@ pub struct SourceServer<'s> {
     context: RunContext<'s>,
     location: MirrorLocation,
     terragrunt: TerragruntRun,
-    served: ServedMirror,
+    /// What Terragrunt has to know about this server.
+    pub served: ServedMirror,
     listeners: Listeners,
     _dir: TempDir,
 }
@@ -97,11 +98,6 @@ impl<'s> SourceServer<'s> {
         }
 
         Ok(Some(Self { context, location, terragrunt, served, listeners, _dir: dir }))
-    }
-
-    /// What Terragrunt has to know about this server.
-    pub fn served(&self) -> &ServedMirror {
-        &self.served
     }
 
     /// Serves until `has_failed` tells how Terragrunt has ended, and deletes all temporary files.

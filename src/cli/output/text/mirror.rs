@@ -259,7 +259,7 @@ pub(crate) fn confirm_digest(printer: &Printer, digest: Sha256Digest) -> BoxFutu
 
 /// Asks the user a yes-or-no question. The end of input counts as "no".
 pub(super) fn confirm(printer: &Printer, question: String) -> BoxFuture<'static, bool> {
-    let dialog = TerminalDialog::new(printer.clone());
+    let dialog = TerminalDialog { printer: printer.clone() };
 
     Box::pin(async move {
         let input = run_blocking(move || dialog.prompt(&question)).await;
