@@ -169,9 +169,7 @@ impl NetworkMirrorClient {
             return Err(ProviderRegistryError::NotFound(error));
         }
 
-        require_json_success(&response, &description, &self.credentials)?;
-        Ok(MirrorIndex::parse(&response.body)
-            .map_err(|source| malformed_error(&response, &description, &source))?)
+        Ok(self.parse_document(&response, &description, MirrorIndex::parse)?)
     }
 
     /// Fetches `VERSION.json`, and returns it with its final URL. A 404 violates the protocol only
@@ -189,11 +187,31 @@ impl NetworkMirrorClient {
             return Err(self.not_found_error(addr, version, &response.final_url).await);
         }
 
-        require_json_success(&response, &description, &self.credentials)?;
-        let document = VersionDocument::parse(&response.body);
-        let document =
-            document.map_err(|source| malformed_error(&response, &description, &source))?;
+        let document = self.parse_document(&response, &description, VersionDocument::parse)?;
         Ok((document, response.final_url))
+    }
+
+    /// Checks the status and the content type of `response`, and reads its body with `parse`.
+    fn parse_document<T>(
+        &self,
+        response: &Response,
+        description: &str,
+        parse: fn(&[u8]) -> Result<T, JsonError>,
+    ) -> Result<T, Diagnostic> {
+        require_mirror_success(response, description, &self.credentials)?;
+
+        let url = RedactedUrl::new(&response.final_url);
+        check_json_type(response).map_err(|problem| {
+            let message = format!("the network mirror's response from `{url}` {problem}");
+            let hint = "the mirror's web server must send `Content-Type: application/json` for its `.json` files";
+            ErrorKind::Remote.error(message).hint(hint)
+        })?;
+
+        parse(&response.body).map_err(|cause| {
+            let message =
+                format!("the network mirror's response for {description} (`{url}`) is malformed");
+            protocol_violation(message).caused_by(&cause)
+        })
     }
 
     async fn not_found_error(
@@ -299,21 +317,6 @@ pub fn require_mirror_success(
     ))
 }
 
-fn require_json_success(
-    response: &Response,
-    description: &str,
-    credentials: &Credentials,
-) -> Result<(), Diagnostic> {
-    require_mirror_success(response, description, credentials)?;
-
-    check_json_type(response).map_err(|problem| {
-        let url = RedactedUrl::new(&response.final_url);
-        ErrorKind::Remote.error(format!("the network mirror's response from `{url}` {problem}")).hint(
-            "the mirror's web server must send `Content-Type: application/json` for its `.json` files",
-        )
-    })
-}
-
 fn not_found(description: &str, url: &Url) -> Diagnostic {
     let url = RedactedUrl::new(url);
     ErrorKind::NotFound
@@ -324,14 +327,6 @@ fn not_found(description: &str, url: &Url) -> Diagnostic {
 fn protocol_violation(message: String) -> Diagnostic {
     let error = ErrorKind::Remote.error(message).with_permanence(true);
     error.hint("this is a bug in the mirror; report it to its operator")
-}
-
-fn malformed_error(response: &Response, description: &str, cause: &JsonError) -> Diagnostic {
-    let url = RedactedUrl::new(&response.final_url);
-    protocol_violation(format!(
-        "the network mirror's response for {description} (`{url}`) is malformed"
-    ))
-    .caused_by(cause)
 }
 
 fn archive_url(id: &PackageId, base: &Url, entry: &ArchiveEntry) -> Result<Url, Diagnostic> {
