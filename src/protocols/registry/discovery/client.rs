@@ -173,9 +173,10 @@ impl DiscoveryClient {
         }
 
         let response = self.fetch_document(host, url).await?;
-        let services = parse_response(host, &response, &self.credentials)
+        let mut services = parse_response(host, &response, &self.credentials)
             .map_err(|error| error.with_request_failure(response.details.request_failure()))?;
-        Ok(services.with_redirect_chain(response.redirect_chain))
+        services.redirect_chain = response.redirect_chain;
+        Ok(services)
     }
 
     async fn fetch_document(&self, host: &Hostname, url: Url) -> Result<Response, Diagnostic> {

@@ -64,10 +64,7 @@ impl RegistryKind {
 
     /// The plural of [`Self::noun`], which also names the service and the list in a listing.
     pub(crate) fn plural(self) -> &'static str {
-        match self {
-            Self::Providers => "providers",
-            Self::Modules => "modules",
-        }
+        self.service().name()
     }
 }
 
@@ -77,7 +74,7 @@ pub struct Services {
     host: Hostname,
     pub(super) base: Url,
     values: BTreeMap<String, Option<String>>,
-    redirect_chain: Vec<RedactedUrl>,
+    pub(super) redirect_chain: Vec<RedactedUrl>,
     /// The value of `login.v1`, the only service that is not just a URL.
     pub(super) login: Option<Value>,
 }
@@ -87,12 +84,6 @@ impl Services {
     /// value that is not a string.
     pub fn new(host: Hostname, base: Url, values: BTreeMap<String, Option<String>>) -> Self {
         Self { host, base, values, redirect_chain: Vec::new(), login: None }
-    }
-
-    /// Adds the URLs visited during discovery.
-    #[must_use]
-    pub(crate) fn with_redirect_chain(self, redirect_chain: Vec<RedactedUrl>) -> Self {
-        Self { redirect_chain, ..self }
     }
 
     /// All URLs visited to get the discovery document, including redirects; empty if no request was
@@ -329,7 +320,7 @@ mod tests {
             ("http://127.0.0.1/v1/", false),
             ("/v1/", false),
         ] {
-            let services = services(value).with_redirect_chain(redirect_chain.clone());
+            let services = Services { redirect_chain: redirect_chain.clone(), ..services(value) };
             let url = services.url(ServiceId::PROVIDERS_V1);
             assert_eq!(url.is_err(), is_refused, "{value}");
         }

@@ -393,6 +393,7 @@ fn validate_package(
         ))
     })?;
 
+    let keys = response.signing_keys.gpg_public_keys.into_iter();
     Ok(RegistryPackageMeta {
         id: id.clone(),
         download_url,
@@ -401,7 +402,7 @@ fn validate_package(
         signature_url: resolve("shasums_signature_url", &response.shasums_signature_url)?,
         protocols: response.protocols,
         filename: response.filename,
-        signing_keys: response.signing_keys.into(),
+        signing_keys: keys.map(|key| SigningKey { ascii_armor: key.ascii_armor }).collect(),
         packages: response.packages,
         is_own_release: response.own_release,
     })

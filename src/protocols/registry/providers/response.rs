@@ -18,7 +18,6 @@ use provender_foundation::json::{self, JsonError};
 use provender_foundation::version::{Prereleases, Version, VersionConstraints};
 
 use crate::registry::release::Deprecation;
-use crate::signature::SigningKey;
 
 /// The maximum number of warnings and invalid versions that are kept.
 const MAX_REPORTED: usize = 5;
@@ -263,13 +262,6 @@ pub struct GpgPublicKey {
     pub key_id: String,
     #[serde(deserialize_with = "json::null_as_default")]
     pub ascii_armor: String,
-}
-
-impl From<SigningKeys> for Vec<SigningKey> {
-    fn from(keys: SigningKeys) -> Self {
-        let keys = keys.gpg_public_keys.into_iter();
-        keys.map(|key| SigningKey { ascii_armor: key.ascii_armor }).collect()
-    }
 }
 
 impl PackageResponse {
