@@ -18,15 +18,16 @@ use provender_foundation::fs::{self, ConfinedPath, DiskError, Durability};
 
 use crate::login::dialog::{LoginDialog, input_error, spawn_prompt};
 use crate::login::method::{LoginMethod, manual_token_hint};
+use crate::registry::Grant;
 
 impl LoginMethod {
     /// The URLs that the login uses.
     fn endpoints(&self) -> Vec<(&'static str, &Url)> {
         match self {
-            Self::Browser { authz, token, .. } => {
+            Self::OAuth { grant: Grant::AuthorizationCode { authz, token }, .. } => {
                 vec![("login page", authz), ("token endpoint", token)]
             }
-            Self::Password { token, .. } => vec![("token endpoint", token)],
+            Self::OAuth { grant: Grant::Password { token }, .. } => vec![("token endpoint", token)],
             Self::PasteToken { tfe } => vec![("token page", tfe)],
         }
     }

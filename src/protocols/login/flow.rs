@@ -16,6 +16,7 @@ use crate::login::dialog::{BrowserMode, LoginDialog};
 use crate::login::method::{LoginMethod, TFE_V2, discovery_error, select_login_method};
 use crate::login::outcome::LoginOutcome;
 use crate::login::token::warn_about_unchecked_token;
+use crate::registry::Grant;
 
 /// The arguments of `provender login`.
 #[derive(Debug, Clone)]
@@ -102,10 +103,10 @@ impl Login<'_> {
         }
 
         match method {
-            LoginMethod::Browser { service, authz, token } => {
+            LoginMethod::OAuth { service, grant: Grant::AuthorizationCode { authz, token } } => {
                 self.run_browser_login(&service, [&authz, &token], browser, timeout).await
             }
-            LoginMethod::Password { service, token } => {
+            LoginMethod::OAuth { service, grant: Grant::Password { token } } => {
                 self.store_token(self.password_grant(&service, &token).await?, None).await
             }
             LoginMethod::PasteToken { tfe } => {

@@ -11,20 +11,8 @@ use crate::registry::{Grant, LoginService, LoginServiceError, ServiceId, Service
 /// How the user gets a token from a host, with the endpoints for it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum LoginMethod {
-    /// In the browser, with an authorization code.
-    Browser {
-        service: LoginService,
-        /// The authorization endpoint.
-        authz: Url,
-        /// The token endpoint.
-        token: Url,
-    },
-    /// With the user's password.
-    Password {
-        service: LoginService,
-        /// The token endpoint.
-        token: Url,
-    },
+    /// With `login.v1`: in the browser, or with the user's password.
+    OAuth { service: Box<LoginService>, grant: Grant },
     /// With a token that the user creates on a page of the host.
     PasteToken {
         /// The API that checks the token.
@@ -42,20 +30,22 @@ pub(crate) fn select_login_method(
     services: &Services,
 ) -> Result<LoginMethod, Diagnostic> {
     let parse_error = match services.login() {
-        Ok(Some(service)) => return method_for_service(host, service),
+        Ok(Some(service)) => {
+            let grant = service.grant(host).map_err(|source| invalid_service(host, &source))?;
+            return Ok(LoginMethod::OAuth { service: Box::new(service), grant });
+        }
         Ok(None) => None,
         Err(error) => Some(error),
     };
 
-    let host = host.clone();
     match (services.url(TFE_V2), parse_error) {
         (Ok(tfe), None) => Ok(LoginMethod::PasteToken { tfe }),
         (Ok(tfe), Some(error)) => {
             tracing::warn!("cannot use the browser login of `{host}`: {error}");
             Ok(LoginMethod::PasteToken { tfe })
         }
-        (Err(_), Some(source)) => Err(invalid_service(&host, &source)),
-        (Err(source), None) if services.offers(TFE_V2) => Err(discovery_error(&host, source)),
+        (Err(_), Some(source)) => Err(invalid_service(host, &source)),
+        (Err(source), None) if services.offers(TFE_V2) => Err(discovery_error(host, source)),
         (Err(_), None) => {
             let names = ["login", "tfe"].into_iter();
             let others: Vec<String> =
@@ -68,18 +58,8 @@ pub(crate) fn select_login_method(
                     "host `{host}` only supports login services that `provender` does not know: `{others}`"
                 )
             };
-            Err(ErrorKind::NotFound.error(error).hint(manual_token_hint(&host)))
+            Err(ErrorKind::NotFound.error(error).hint(manual_token_hint(host)))
         }
-    }
-}
-
-fn method_for_service(host: &Hostname, service: LoginService) -> Result<LoginMethod, Diagnostic> {
-    match service.grant(host) {
-        Ok(Grant::AuthorizationCode { authz, token }) => {
-            Ok(LoginMethod::Browser { service, authz, token })
-        }
-        Ok(Grant::Password { token }) => Ok(LoginMethod::Password { service, token }),
-        Err(source) => Err(invalid_service(host, &source)),
     }
 }
 
