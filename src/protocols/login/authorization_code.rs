@@ -35,7 +35,7 @@ impl Login<'_> {
     ) -> Result<LoginOutcome, Diagnostic> {
         let listener = CallbackListener::bind(service.ports.clone()).await;
         let listener = listener.context("cannot wait for the browser")?;
-        let port = listener.port();
+        let port = listener.port;
 
         let state = OAuthState::from_random(random_bytes()?);
         let verifier = PkceVerifier::from_random(random_bytes()?);
@@ -90,17 +90,18 @@ impl Login<'_> {
     }
 
     fn result_page(&self, outcome: &Result<LoginOutcome, Diagnostic>) -> ResultPage {
-        match outcome {
-            Ok(_) => ResultPage::success(format!(
+        let text = match outcome {
+            Ok(_) => format!(
                 "The token for {} is stored on this machine. You can close this page.",
                 self.host
-            )),
+            ),
             Err(error) => {
                 let cause = std::error::Error::source(error);
                 let cause = cause.map_or_else(String::new, |cause| format!(": {cause}"));
-                ResultPage::failure(format!("{error}{cause}. See the terminal for details."))
+                format!("{error}{cause}. See the terminal for details.")
             }
-        }
+        };
+        ResultPage { text, is_success: outcome.is_ok() }
     }
 }
 

@@ -29,7 +29,7 @@ use crate::login::oauth::{CALLBACK_PATH, Callback, OAuthState, random_bytes};
 /// 2.2).
 #[derive(Debug)]
 pub(crate) struct CallbackListener {
-    port: u16,
+    pub(crate) port: u16,
     sockets: Vec<TcpListener>,
 }
 
@@ -57,10 +57,6 @@ impl CallbackListener {
             .caused_by(&last_error)
             .hint("stop other logins in progress, or the program that uses the port")
             .hint("or pass a token on standard input with `--token-stdin`"))
-    }
-
-    pub(crate) fn port(&self) -> u16 {
-        self.port
     }
 }
 
@@ -121,7 +117,7 @@ impl CallbackServer {
     pub(crate) fn start(listener: CallbackListener, state: OAuthState) -> Self {
         let (sender, callbacks) = mpsc::channel(1);
         let state = Arc::new(CallbackState {
-            port: listener.port(),
+            port: listener.port,
             state,
             callbacks: Mutex::new(Some(sender)),
             connections: Arc::new(Semaphore::new(MAX_CONNECTIONS)),
@@ -298,22 +294,13 @@ fn build_response(
 /// A success or failure message. Its text is escaped when it is rendered.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ResultPage {
-    title: String,
-    text: String,
-    is_success: bool,
+    pub(crate) text: String,
+    pub(crate) is_success: bool,
 }
 
 impl ResultPage {
-    pub(crate) fn success(text: impl Into<String>) -> Self {
-        Self { title: "Logged in".to_owned(), text: text.into(), is_success: true }
-    }
-
-    pub(crate) fn failure(text: impl Into<String>) -> Self {
-        Self { title: "Not logged in".to_owned(), text: text.into(), is_success: false }
-    }
-
     fn to_html(&self) -> String {
-        let title = self.title.render().0;
+        let title = if self.is_success { "Logged in" } else { "Not logged in" };
         let text = self.text.render().0;
         let colour = if self.is_success { "#1a7f37" } else { "#cf222e" };
 
@@ -351,14 +338,14 @@ mod tests {
         let (port, _busy) = occupy_first_of_three_ports().await;
 
         let listener = CallbackListener::bind(port..=port + 1).await.unwrap();
-        assert_eq!(listener.port(), port + 1);
+        assert_eq!(listener.port, port + 1);
 
         let error = CallbackListener::bind(port..=port + 1).await.unwrap_err();
         let expected = format!("cannot listen on any port from {port} to {}", port + 1);
         assert_eq!(error.to_string(), expected);
 
         let last = CallbackListener::bind(port + 2..=port + 2).await.unwrap();
-        assert_eq!(last.port(), port + 2);
+        assert_eq!(last.port, port + 2);
     }
 
     fn state() -> OAuthState {
@@ -367,7 +354,7 @@ mod tests {
 
     async fn start_server() -> (CallbackServer, u16) {
         let listener = CallbackListener::bind(1024..=65535).await.unwrap();
-        let port = listener.port();
+        let port = listener.port;
         (CallbackServer::start(listener, state()), port)
     }
 
@@ -425,7 +412,8 @@ mod tests {
         let again = get("/login?code=d&state=STATE", "localhost:PORT");
         assert!(send("127.0.0.1", port, &again).await.starts_with("HTTP/1.1 410"));
 
-        pending.respond(ResultPage::success("the token is kept <there>")).await;
+        let text = "the token is kept <there>".to_owned();
+        pending.respond(ResultPage { text, is_success: true }).await;
         let response = browser.await.unwrap();
         assert!(response.starts_with("HTTP/1.1 200"), "{response}");
         for part in [
@@ -440,7 +428,8 @@ mod tests {
 
     #[test]
     fn text_from_a_server_is_escaped() {
-        let html = ResultPage::failure("<script>\"x\"&'y'</script>").to_html();
+        let text = "<script>\"x\"&'y'</script>".to_owned();
+        let html = ResultPage { text, is_success: false }.to_html();
         assert!(html.contains("&lt;script&gt;&quot;x&quot;&amp;'y'&lt;/script&gt;"), "{html}");
     }
 }

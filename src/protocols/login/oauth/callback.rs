@@ -16,6 +16,7 @@ use std::borrow::Cow;
 use subtle::ConstantTimeEq;
 use url::{Url, form_urlencoded};
 
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::secret::Secret;
 
 use crate::http::is_loopback;
@@ -56,34 +57,19 @@ pub enum Callback {
     Error(OAuthErrorResponse),
 }
 
-/// Why a request is not the callback of this login.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-pub enum CallbackError {
-    /// The state is missing or different.
-    #[error("its `state` does not belong to this login")]
-    StateMismatch,
-    #[error("it has neither a `code` nor an `error`")]
-    Empty,
-    /// The pasted text is not a callback URL.
-    #[error(
-        "it is not a URL with the host `localhost`, the port of this login and the path `{CALLBACK_PATH}`"
-    )]
-    WrongUrl,
-}
-
 impl Callback {
     /// Parses the query of a request to the callback's path. If a parameter is repeated, the first
     /// one counts.
     ///
     /// Fails if the query lacks the right `state`, or has neither a `code` nor an `error`.
-    pub fn parse(query: &str, state: &OAuthState) -> Result<Self, CallbackError> {
+    pub fn parse(query: &str, state: &OAuthState) -> Result<Self, Diagnostic> {
         let first = |name: &str| -> Option<Cow<'_, str>> {
             let mut pairs = form_urlencoded::parse(query.as_bytes());
             pairs.find(|(key, _)| key == name).map(|(_, value)| value)
         };
 
         if !first("state").is_some_and(|received| state.matches(&received)) {
-            return Err(CallbackError::StateMismatch);
+            return Err(ErrorKind::Usage.error("its `state` does not belong to this login"));
         }
 
         if let Some(error) = first("error") {
@@ -100,7 +86,7 @@ impl Callback {
                     issuers: issuers.map(|(_, value)| value.into_owned()).collect(),
                 })
             }
-            Some(_) | None => Err(CallbackError::Empty),
+            Some(_) | None => Err(ErrorKind::Usage.error("it has neither a `code` nor an `error`")),
         }
     }
 }
@@ -113,14 +99,19 @@ pub fn parse_pasted_callback(
     text: &str,
     port: u16,
     state: &OAuthState,
-) -> Result<Callback, CallbackError> {
-    let url = Url::parse(text.trim()).map_err(|_| CallbackError::WrongUrl)?;
-    let has_port = url.port_or_known_default() == Some(port);
-    if url.scheme() != "http" || !is_loopback(&url) || !has_port || url.path() != CALLBACK_PATH {
-        return Err(CallbackError::WrongUrl);
+) -> Result<Callback, Diagnostic> {
+    if let Ok(url) = Url::parse(text.trim())
+        && url.scheme() == "http"
+        && is_loopback(&url)
+        && url.port_or_known_default() == Some(port)
+        && url.path() == CALLBACK_PATH
+    {
+        return Callback::parse(url.query().unwrap_or_default(), state);
     }
 
-    Callback::parse(url.query().unwrap_or_default(), state)
+    Err(ErrorKind::Usage.error(format!(
+        "it is not a URL with the host `localhost`, the port of this login and the path `{CALLBACK_PATH}`"
+    )))
 }
 
 #[cfg(test)]
@@ -145,7 +136,7 @@ mod tests {
         ] {
             assert_eq!(
                 Callback::parse(&query, &state()),
-                Err(CallbackError::StateMismatch),
+                Err(ErrorKind::Usage.error("its `state` does not belong to this login")),
                 "{query}"
             );
         }
@@ -165,7 +156,8 @@ mod tests {
 
         assert_eq!(parse("&code=a%2Bb+c"), Ok(code("a+b c", &[])));
         assert_eq!(parse("&iss=a&code=c&iss=b"), Ok(code("c", &["a", "b"])));
-        assert_eq!(parse("&code="), Err(CallbackError::Empty));
+        let empty = parse("&code=").unwrap_err();
+        assert_eq!(empty.to_string(), "it has neither a `code` nor an `error`");
 
         let error = Callback::Error(OAuthErrorResponse::new("access_denied", Some("no")));
         assert_eq!(parse("&error=access_denied&error_description=no"), Ok(error.clone()));
@@ -188,7 +180,8 @@ mod tests {
             "http://localhost:10001/other",
             "code",
         ] {
-            assert_eq!(paste(url), Err(CallbackError::WrongUrl), "{url}");
+            let error = paste(url).unwrap_err().to_string();
+            assert!(error.starts_with("it is not a URL with the host `localhost`"), "{url}");
         }
     }
 
