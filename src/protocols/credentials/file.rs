@@ -23,15 +23,6 @@ use provender_settings::hcl1;
 /// The size limit for the credentials file, far above any real one.
 const MAX_FILE_SIZE: u64 = 4 << 20;
 
-/// The result of storing or removing a token, with the side effects that deserve a warning.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub(crate) struct EditOutcome {
-    /// Whether the stored tokens have changed. `false` if there was no token to remove.
-    pub(crate) changed: bool,
-    /// The reason why the tools cannot read the file, if any.
-    pub(crate) unreadable_reason: Option<String>,
-}
-
 /// Reads the credentials file at `path`. A missing file is treated as empty.
 pub(crate) fn read(path: &Path) -> Result<CredentialsFile, Diagnostic> {
     let bytes = match fs::read_capped(path, MAX_FILE_SIZE) {
@@ -71,44 +62,48 @@ pub(crate) fn check_writable(path: &Path) -> Result<(), Diagnostic> {
     read(path).map(drop)
 }
 
-/// Stores `token` for `host` in the file at `path`, with mode 0600.
-pub(crate) async fn store(
-    path: &Path,
-    host: &Hostname,
-    token: &Secret,
-) -> Result<EditOutcome, Diagnostic> {
+/// Stores `token` for `host` in the file at `path`, with mode 0600. Warns if the tools cannot read
+/// the result.
+pub(crate) async fn store(path: &Path, host: &Hostname, token: &Secret) -> Result<(), Diagnostic> {
     check_writable(path)?;
 
     let _lock = lock(path).await?;
     let mut file = read(path)?;
     file.insert(host, token);
-    write(path, &file)
+    write(path, &file)?;
+
+    if let Some(reason) = file.unreadable_reason() {
+        let path = path.user_display();
+        tracing::warn!("`terraform` and `tofu` cannot read `{path}` or any token in it: {reason}");
+    }
+    Ok(())
 }
 
-/// Removes the entry for `host` from the file at `path`. Without an entry, the file is not changed.
-pub(crate) async fn forget(path: &Path, host: &Hostname) -> Result<EditOutcome, Diagnostic> {
+/// Removes the entry for `host` from the file at `path`, and returns whether there was one. Without
+/// an entry, the file is not changed.
+pub(crate) async fn forget(path: &Path, host: &Hostname) -> Result<bool, Diagnostic> {
     // A killed run may have left a temporary copy of the file that still contains the token.
     if let Some(dir) = link_target(path)?.parent() {
         fs::try_remove_stale_temps(&ConfinedPath::new(dir));
     }
 
     if !read(path)?.contains(host) {
-        return Ok(EditOutcome::default());
+        return Ok(false);
     }
 
     let _lock = lock(path).await?;
     let mut file = read(path)?;
     if !file.remove(host) {
-        return Ok(EditOutcome::default());
+        return Ok(false);
     }
 
-    write(path, &file)
+    write(path, &file)?;
+    Ok(true)
 }
 
-fn write(path: &Path, file: &CredentialsFile) -> Result<EditOutcome, Diagnostic> {
+fn write(path: &Path, file: &CredentialsFile) -> Result<(), DiskError> {
     let target = ConfinedPath::from_file(&link_target(path)?);
-    fs::write_atomically_private(&target, file.render().as_bytes(), Durability::Synced)?;
-    Ok(EditOutcome { changed: true, unreadable_reason: file.unreadable_reason() })
+    fs::write_atomically_private(&target, file.render().as_bytes(), Durability::Synced)
 }
 
 /// The file to which the symbolic link at `path` leads, or else `path`.
@@ -263,7 +258,7 @@ impl CredentialsFile {
 
     /// The reason why the tools cannot read the file, or `None` if they can. They write it as JSON,
     /// but read it with the parser for HCL 1 (facts/login 4.3).
-    pub(crate) fn unreadable_reason(&self) -> Option<String> {
+    fn unreadable_reason(&self) -> Option<String> {
         let nested = self.entries()?.iter().find(|(_, entry)| has_object(entry));
         if let Some((key, _)) = nested {
             return Some(format!("the entry for `{key}` contains an object"));
@@ -331,14 +326,14 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let path = root.path().join("d/credentials.tfrc.json");
 
-        assert!(!forget(&path, &host()).await.unwrap().changed);
+        assert!(!forget(&path, &host()).await.unwrap());
         assert!(!path.exists());
 
         store(&path, &host(), &Secret::new("t")).await.unwrap();
         let other = "b.example".parse().unwrap();
         store(&path, &other, &Secret::new("u")).await.unwrap();
 
-        assert!(forget(&path, &host()).await.unwrap().changed);
+        assert!(forget(&path, &host()).await.unwrap());
         let text = std::fs::read_to_string(&path).unwrap();
         assert_eq!(
             text,

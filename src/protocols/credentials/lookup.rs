@@ -245,7 +245,7 @@ impl Credentials {
             let delay = if record.expiry().renews { RENEWAL_RETRY_DELAY } else { NEW_LOGIN_DELAY };
             if record.due_at() > now() { record.due_at() } else { now() + delay }
         });
-        let source = CredentialsSource::Helper(helper.name().to_owned());
+        let source = CredentialsSource::Helper(helper.name.clone());
         Ok(Lookup { credentials: Some(HostCredentials { token, source }), expires_at })
     }
 
@@ -334,7 +334,7 @@ impl Credentials {
                 problem.and(format!("unset it to use the token in `{location}`, which it hides"))
             }
             (None, Some(helper)) => {
-                problem.and(format!("unset it to use the credentials helper `{}`", helper.name()))
+                problem.and(format!("unset it to use the credentials helper `{}`", helper.name))
             }
             (None, None) => problem.and("set it to a new token"),
         }

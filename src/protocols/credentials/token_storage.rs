@@ -1,7 +1,7 @@
 //! Chooses where to store the token of a login, following the table in facts/login 4.7.
 
 use std::fmt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
@@ -9,7 +9,8 @@ use provender_foundation::secret::Secret;
 use provender_foundation::task::run_blocking;
 use provender_settings::CliConfig;
 
-use crate::credentials::file::{self, EditOutcome};
+use crate::credentials::CredentialsPaths;
+use crate::credentials::file;
 use crate::credentials::helper::CredentialsHelper;
 use crate::credentials::keyring;
 use crate::credentials::keyring_logins::KeyringLogins;
@@ -21,9 +22,6 @@ pub enum TokenStorage {
     Helper(CredentialsHelper),
 }
 
-/// A helper does not say whether it has changed anything.
-const CHANGED: EditOutcome = EditOutcome { changed: true, unreadable_reason: None };
-
 impl TokenStorage {
     /// Chooses the storage for the token of `host`, as the tools do: the credentials file if it has
     /// the host, otherwise the helper if one is configured, otherwise the credentials file. A
@@ -33,9 +31,9 @@ impl TokenStorage {
     pub(crate) fn for_host(
         host: &Hostname,
         config: &CliConfig,
-        file: Option<&Path>,
-        helper: Option<Result<CredentialsHelper, Diagnostic>>,
+        paths: &CredentialsPaths,
     ) -> Result<Self, Diagnostic> {
+        let file = paths.file.as_deref();
         let loaded = file.filter(|file| config.files.iter().any(|loaded_file| loaded_file == file));
         if let Some(file) = loaded
             && file::read(file).is_ok_and(|content| content.contains(host))
@@ -65,7 +63,7 @@ impl TokenStorage {
                 )));
         }
 
-        if let Some(helper) = helper {
+        if let Some(helper) = paths.helper(config) {
             return Ok(Self::Helper(helper?));
         }
 
@@ -109,22 +107,19 @@ impl TokenStorage {
         }
     }
 
-    pub(crate) async fn store(
-        &self,
-        host: &Hostname,
-        token: &Secret,
-    ) -> Result<EditOutcome, Diagnostic> {
+    pub(crate) async fn store(&self, host: &Hostname, token: &Secret) -> Result<(), Diagnostic> {
         match self {
             Self::File(path) => file::store(path, host, token).await,
-            Self::Helper(helper) => helper.store(host, token).await.map(|()| CHANGED),
+            Self::Helper(helper) => helper.store(host, token).await,
         }
     }
 
-    /// Removes the token for `host`. A helper does not report whether there was one.
-    pub(crate) async fn forget(&self, host: &Hostname) -> Result<EditOutcome, Diagnostic> {
+    /// Removes the token for `host`, and returns whether there was one. A helper does not report
+    /// that, so it always counts as having had one.
+    pub(crate) async fn forget(&self, host: &Hostname) -> Result<bool, Diagnostic> {
         match self {
             Self::File(path) => file::forget(path, host).await,
-            Self::Helper(helper) => helper.forget(host).await.map(|()| CHANGED),
+            Self::Helper(helper) => helper.forget(host).await.map(|()| true),
         }
     }
 }
@@ -133,7 +128,7 @@ impl fmt::Display for TokenStorage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::File(path) => write!(f, "`{}`", path.user_display()),
-            Self::Helper(helper) => write!(f, "the credentials helper `{}`", helper.name()),
+            Self::Helper(helper) => write!(f, "the credentials helper `{}`", helper.name),
         }
     }
 }

@@ -95,8 +95,7 @@ pub async fn auth_token(auth: &AuthSession, host: &Hostname) -> Result<Secret, D
 /// Reports any other source that still has a token for the host (facts/login 5). The token itself
 /// stays valid on the server, as with the tools.
 pub async fn log_out(auth: &AuthSession, host: &Hostname) -> Result<LogoutOutcome, Diagnostic> {
-    let storage =
-        TokenStorage::for_host(host, &auth.config, auth.paths.file.as_deref(), auth.helper())?;
+    let storage = TokenStorage::for_host(host, &auth.config, &auth.paths)?;
 
     // A helper does not report whether it had a token, so this asks for the token first.
     let may_have_token = match &storage {
@@ -106,7 +105,7 @@ pub async fn log_out(auth: &AuthSession, host: &Hostname) -> Result<LogoutOutcom
     let is_removed = match storage.keyring() {
         // Another program may have deleted the token, and left the refresh token.
         Some(logins) => logins.forget(host).await.map(|()| may_have_token)?,
-        None => may_have_token && storage.forget(host).await?.changed,
+        None => may_have_token && storage.forget(host).await?,
     };
 
     // Read all sources again, since the deleted token may have hidden another one.

@@ -37,15 +37,11 @@ pub struct AuthSession {
 }
 
 impl AuthSession {
-    /// The credentials helper from the CLI configuration.
-    pub(super) fn helper(&self) -> Option<Result<CredentialsHelper, Diagnostic>> {
-        self.paths.helper(&self.config)
-    }
-
     /// The hosts whose tokens this program keeps in the keyring. Empty unless this program is the
     /// configured helper.
     pub(super) fn keyring_hosts(&self) -> Result<BTreeSet<Hostname>, Diagnostic> {
-        let Some(Ok(CredentialsHelper { keyring: Some(logins), .. })) = self.helper() else {
+        let helper = self.paths.helper(&self.config);
+        let Some(Ok(CredentialsHelper { keyring: Some(logins), .. })) = helper else {
             return Ok(BTreeSet::new());
         };
         Ok(logins.hosts()?)
@@ -111,12 +107,7 @@ impl Login<'_> {
             return Ok(if renews { LoginRenewal::Automatic } else { LoginRenewal::Manual });
         }
 
-        let edited = storage.store(self.host, &login.token).await?;
-        if let Some(reason) = edited.unreadable_reason {
-            tracing::warn!(
-                "`terraform` and `tofu` cannot read {storage} or any token in it: {reason}"
-            );
-        }
+        storage.store(self.host, &login.token).await?;
         Ok(if login.grant.is_some() { LoginRenewal::NeedsHelper } else { LoginRenewal::Manual })
     }
 }

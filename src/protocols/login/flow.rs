@@ -52,8 +52,7 @@ pub async fn log_in(
 ) -> Result<LoginOutcome, Diagnostic> {
     let host = &request.host;
 
-    let storage =
-        TokenStorage::for_host(host, &auth.config, auth.paths.file.as_deref(), auth.helper())?;
+    let storage = TokenStorage::for_host(host, &auth.config, &auth.paths)?;
     let shadowing = tofu_shadowing(&storage, &auth.environment);
     if let Some(problem) = &shadowing
         && !request.is_tool_named

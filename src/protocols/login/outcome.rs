@@ -85,7 +85,7 @@ impl TokenLocation {
                 Self { source: "file", location: path.to_string_lossy().into_owned() }
             }
             TokenStorage::Helper(helper) => {
-                Self { source: "helper", location: helper.name().to_owned() }
+                Self { source: "helper", location: helper.name.clone() }
             }
         }
     }

@@ -42,7 +42,8 @@ pub const HELPER_NAME: &str = "provender";
 /// | a token in its error messages | masked |
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CredentialsHelper {
-    name: String,
+    /// The label of the `credentials_helper` block.
+    pub(crate) name: String,
     program: PathBuf,
     args: Vec<String>,
     /// If the helper is this program, its logins, which can be used without running it.
@@ -67,11 +68,6 @@ impl CredentialsHelper {
         };
 
         Ok(Self { name, program, args: setting.args.clone(), keyring: None })
-    }
-
-    /// The label of the `credentials_helper` block.
-    pub(crate) fn name(&self) -> &str {
-        &self.name
     }
 
     /// Gives the helper these `logins`, if it is this program.
