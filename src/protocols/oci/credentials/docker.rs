@@ -70,23 +70,16 @@ pub(super) enum EntrySource {
 ///
 /// The file belongs to the user. Passwords are `Secret`s, and errors contain no values. The
 /// caller limits the size. Settings for other programs are ignored.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub(crate) struct DockerConfig {
-    /// User names and passwords by `DOMAIN` or `DOMAIN/PATH`.
-    pub(crate) logins: BTreeMap<String, (String, Secret)>,
-    /// The names of credentials helpers by domain.
-    pub(crate) helpers: BTreeMap<String, String>,
-    /// The credentials helper for all other domains.
-    pub(crate) default_helper: Option<String>,
-}
-
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 struct RawDockerConfig {
+    /// The logins by `DOMAIN` or `DOMAIN/PATH`.
     #[serde(deserialize_with = "json::null_as_default")]
     auths: BTreeMap<String, Option<AuthEntry>>,
+    /// The names of credentials helpers by domain.
     #[serde(deserialize_with = "json::null_as_default")]
     cred_helpers: BTreeMap<String, Option<String>>,
+    /// The credentials helper for all other domains.
     creds_store: Option<String>,
 }
 
@@ -98,38 +91,49 @@ struct AuthEntry {
     identitytoken: Option<String>,
 }
 
-impl DockerConfig {
-    /// Parses the file, and skips entries without a login. `docker login` writes such entries if a
-    /// helper stores the password.
-    pub(crate) fn parse(bytes: &[u8]) -> Result<Self, JsonError> {
-        let RawDockerConfig { auths, cred_helpers, creds_store } = json::from_slice(bytes)?;
+impl AuthEntry {
+    /// The login of the entry `name`, if it has one. `docker login` writes entries without a login
+    /// if a helper stores the password.
+    fn into_credential(self, name: &str) -> Result<Option<OciCredential>, JsonError> {
+        let decoded = STANDARD.decode(self.auth.unwrap_or_default());
+        let decoded = decoded
+            .map_err(|_| JsonError::invalid(&format!("auths.{name}.auth"), &"expected base64"))?;
+        let decoded = String::from_utf8_lossy(&decoded);
 
-        let mut logins = BTreeMap::new();
-        for (name, entry) in auths {
-            let entry = entry.unwrap_or_default();
-            let decoded = STANDARD.decode(entry.auth.unwrap_or_default());
-            let decoded = decoded.map_err(|_| {
-                JsonError::invalid(&format!("auths.{name}.auth"), &"expected base64")
-            })?;
-            let decoded = String::from_utf8_lossy(&decoded);
-
-            let login = match (decoded.split_once(':'), entry.identitytoken.as_deref()) {
-                (None | Some((_, "")), Some(token)) if !token.is_empty() => {
-                    Some((IDENTITY_TOKEN_USERNAME, token))
-                }
-                (login, _) => login,
-            };
-            if let Some((user, password)) = login {
-                logins.insert(name, (user.to_owned(), Secret::new(password)));
+        let (user, secret) = match (decoded.split_once(':'), self.identitytoken.as_deref()) {
+            (None | Some((_, "")), Some(token)) if !token.is_empty() => {
+                (IDENTITY_TOKEN_USERNAME, token)
             }
-        }
-
-        let non_empty = |helper: Option<String>| helper.filter(|name| !name.is_empty());
-        let helpers = cred_helpers
-            .into_iter()
-            .filter_map(|(domain, helper)| Some((domain, non_empty(helper)?)));
-        Ok(Self { logins, helpers: helpers.collect(), default_helper: non_empty(creds_store) })
+            (Some(login), _) => login,
+            (None, _) => return Ok(None),
+        };
+        Ok(Some(OciCredential::from_docker(user.to_owned(), Secret::new(secret))))
     }
+}
+
+/// The logins and then the helpers in `bytes`, the content of `file`.
+fn parse_entries(bytes: &[u8], file: &Path) -> Result<Vec<CredentialEntry>, JsonError> {
+    let RawDockerConfig { auths, cred_helpers, creds_store } = json::from_slice(bytes)?;
+
+    let mut entries = Vec::new();
+    for (name, entry) in auths {
+        if let Some(credential) = entry.unwrap_or_default().into_credential(&name)? {
+            let login = OciLogin { credential, source: format!("`{}`", file.user_display()) };
+            let source = EntrySource::Static(login);
+            entries.push(CredentialEntry { prefix: Some(name), source });
+        }
+    }
+
+    // A helper serves a whole registry, so skip keys that have a path.
+    let helpers = cred_helpers.into_iter().filter(|(domain, _)| !domain.contains('/'));
+    let helpers = helpers.map(|(domain, name)| (Some(domain), name));
+    for (prefix, name) in helpers.chain([(None, creds_store)]) {
+        if let Some(name) = name.filter(|name| !name.is_empty()) {
+            let helper = DockerCredentialHelper { name, file: file.to_owned() };
+            entries.push(CredentialEntry { prefix, source: EntrySource::Helper(helper) });
+        }
+    }
+    Ok(entries)
 }
 
 /// The size limit for a credentials file of Docker or Podman, far above any real one.
@@ -219,27 +223,8 @@ fn default_files(environment: &Environment) -> Vec<PathBuf> {
 
 fn read_entries(file: &Path) -> Result<Vec<CredentialEntry>, DiskError> {
     let bytes = fs::read_capped(file, MAX_FILE_SIZE)?;
-    let config = DockerConfig::parse(&bytes)
-        .map_err(|error| DiskError::wrap("read", file)(io::Error::other(error)))?;
-
-    let helper = |name| EntrySource::Helper(DockerCredentialHelper { name, file: file.to_owned() });
-    let logins = config.logins.into_iter().map(|(prefix, (username, password))| CredentialEntry {
-        prefix: Some(prefix),
-        source: EntrySource::Static(OciLogin {
-            credential: OciCredential::from_docker(username, password),
-            source: format!("`{}`", file.user_display()),
-        }),
-    });
-
-    let helpers = config.helpers.into_iter();
-    // A helper serves a whole registry, so skip keys that have a path.
-    let helpers = helpers.filter(|(domain, _)| !domain.contains('/'));
-    let helpers = helpers
-        .map(|(domain, name)| CredentialEntry { prefix: Some(domain), source: helper(name) });
-    let default =
-        config.default_helper.map(|name| CredentialEntry { prefix: None, source: helper(name) });
-
-    Ok(logins.chain(helpers).chain(default).collect())
+    parse_entries(&bytes, file)
+        .map_err(|error| DiskError::wrap("read", file)(io::Error::other(error)))
 }
 
 /// All helpers print this if they have no login for a registry.
@@ -341,19 +326,27 @@ mod tests {
         ] {
             let text = format!(r#"{{"auths": {{"x.example/a": {entry}}}, "detachKeys": 1}}"#);
 
-            let config = DockerConfig::parse(text.as_bytes()).unwrap();
-            let login = config.logins.get("x.example/a");
-            let login = login.map(|(user, password)| (user.as_str(), password.expose()));
-            assert_eq!(login, expected, "{entry}");
+            let entries = parse_entries(text.as_bytes(), Path::new("config.json")).unwrap();
+
+            let credential = entries.first().map(|found| match &found.source {
+                EntrySource::Static(login) => login.credential.clone(),
+                EntrySource::Helper(helper) => panic!("{helper:?}"),
+            });
+            let expected = expected.map(|(user, secret)| {
+                OciCredential::from_docker(user.to_owned(), Secret::new(secret))
+            });
+            assert_eq!(credential, expected, "{entry}");
         }
     }
 
     #[test]
     fn empty_names_of_helpers_are_skipped() {
         let text = r#"{"credsStore": "", "credHelpers": {"a": "", "b": null, "c": "pass"}}"#;
-        let config = DockerConfig::parse(text.as_bytes()).unwrap();
-        assert_eq!(config.helpers, [("c".to_owned(), "pass".to_owned())].into());
-        assert_eq!(config.default_helper, None);
+        let entries = parse_entries(text.as_bytes(), Path::new("config.json")).unwrap();
+
+        assert_eq!(entries.len(), 1);
+        assert_eq!(entries[0].prefix.as_deref(), Some("c"));
+        assert!(matches!(&entries[0].source, EntrySource::Helper(helper) if helper.name == "pass"));
     }
 
     #[test]
@@ -366,7 +359,7 @@ mod tests {
             r#"{"auths": {"x": {"auth": "hunter2"}}"#,
             r#"{"credsStore": 1}"#,
         ] {
-            let error = DockerConfig::parse(text.as_bytes()).unwrap_err();
+            let error = parse_entries(text.as_bytes(), Path::new("config.json")).unwrap_err();
             assert!(!format!("{error} {error:?}").contains("hunter2"), "{error:?}");
         }
     }
