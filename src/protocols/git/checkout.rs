@@ -269,8 +269,8 @@ impl GitCheckout {
 }
 
 /// The entries of a commit, as listed by `git ls-tree -l -z`.
-struct TreeListing<'c> {
-    usage: &'c mut SizeCounter,
+#[derive(Default)]
+struct TreeListing {
     /// An incomplete entry from the previous chunk.
     partial_entry: Vec<u8>,
     submodules: Vec<(String, CommitId)>,
@@ -280,31 +280,21 @@ struct TreeListing<'c> {
     has_attributes: bool,
 }
 
-impl<'c> TreeListing<'c> {
-    fn new(usage: &'c mut SizeCounter) -> Self {
-        Self {
-            usage,
-            partial_entry: Vec::new(),
-            submodules: Vec::new(),
-            has_gitmodules: false,
-            has_attributes: false,
-        }
-    }
-
+impl TreeListing {
     /// Lists the tree of `commit` and counts its entries in `usage`. Fails as soon as they exceed
     /// the limits.
     async fn read(
         repository: &GitRepository,
         commit: &CommitId,
-        usage: &'c mut SizeCounter,
+        usage: &mut SizeCounter,
     ) -> Result<Self, GitError> {
-        let mut tree = Self::new(usage);
+        let mut tree = Self::default();
         let list = ["ls-tree", "-r", "-t", "-l", "-z", "--full-tree", &commit.to_string()];
-        repository.workspace.stream(&list, &mut |chunk: &[u8]| tree.feed(chunk)).await?;
+        repository.workspace.stream(&list, &mut |chunk: &[u8]| tree.feed(chunk, usage)).await?;
         Ok(tree)
     }
 
-    fn feed(&mut self, chunk: &[u8]) -> Result<(), GitError> {
+    fn feed(&mut self, chunk: &[u8], usage: &mut SizeCounter) -> Result<(), GitError> {
         let mut segments = chunk.split(|byte| *byte == 0).peekable();
         while let Some(segment) = segments.next() {
             self.partial_entry.extend_from_slice(segment);
@@ -313,7 +303,7 @@ impl<'c> TreeListing<'c> {
             }
             if segments.peek().is_some() {
                 let entry = std::mem::take(&mut self.partial_entry);
-                self.parse_entry(&entry)?;
+                self.parse_entry(&entry, usage)?;
             }
         }
 
@@ -321,7 +311,7 @@ impl<'c> TreeListing<'c> {
     }
 
     /// Parses `MODE TYPE OBJECT SIZE<tab>PATH`.
-    fn parse_entry(&mut self, bytes: &[u8]) -> Result<(), GitError> {
+    fn parse_entry(&mut self, bytes: &[u8], usage: &mut SizeCounter) -> Result<(), GitError> {
         let entry = &*String::from_utf8_lossy(bytes);
         let (head, path) = entry.split_once('\t').unwrap_or((entry, ""));
         if path.split('/').count() > ModuleLimits::MAX_DEPTH {
@@ -336,7 +326,7 @@ impl<'c> TreeListing<'c> {
         let object = fields.next();
         let size = fields.next();
 
-        self.usage.add(size.and_then(|size| size.parse().ok()))?;
+        usage.add(size.and_then(|size| size.parse().ok()))?;
         if let (Some("commit"), Some(Ok(commit))) = (kind, object.map(str::parse)) {
             require_utf8(bytes)?;
             self.submodules.push((path.to_owned(), commit));
@@ -414,8 +404,8 @@ mod tests {
 
     fn submodules(chunks: &[&str], limits: ModuleLimits) -> Option<Vec<(String, CommitId)>> {
         let mut usage = SizeCounter::new(limits);
-        let mut tree = TreeListing::new(&mut usage);
-        chunks.iter().try_for_each(|chunk| tree.feed(chunk.as_bytes())).ok()?;
+        let mut tree = TreeListing::default();
+        chunks.iter().try_for_each(|chunk| tree.feed(chunk.as_bytes(), &mut usage)).ok()?;
         Some(tree.submodules)
     }
 
@@ -424,7 +414,11 @@ mod tests {
         for (kind, is_accepted) in [("100644 blob", true), ("160000 commit", false)] {
             let entry = [format!("{kind} {COMMIT} 1\t").as_bytes(), b"s\xff\0"].concat();
             let mut usage = SizeCounter::new(ModuleLimits::default());
-            assert_eq!(TreeListing::new(&mut usage).feed(&entry).is_ok(), is_accepted, "{kind}");
+            assert_eq!(
+                TreeListing::default().feed(&entry, &mut usage).is_ok(),
+                is_accepted,
+                "{kind}"
+            );
         }
     }
 
@@ -467,7 +461,7 @@ mod tests {
         };
         let commit = "commit refs/heads/main\ncommitter t <t@example.test> 0 +0000\ndata 0\n";
         let files = file(".gitattributes", attributes) + &file("main.tf", text);
-        let import = GitInput::from_text(format!("{commit}{files}"));
+        let import = GitInput::Text(format!("{commit}{files}"));
         git(&["fast-import", "--quiet"], import).await;
 
         let commit = git(&["rev-parse", "refs/heads/main"], GitInput::Nothing).await;

@@ -23,7 +23,7 @@ use provender_foundation::diagnostic::{ErrorKind, shell};
 use provender_foundation::process::{
     ProcessTree, acquire_terminal, is_terminal_shared, without_terminal,
 };
-use provender_foundation::secret::redact_url;
+use provender_foundation::secret::{Secret, redact_url};
 use provender_foundation::task::{WaitGuard, boxed, run_blocking};
 use provender_settings::environment::PROVENDER_EXEC_MIRROR;
 
@@ -116,14 +116,8 @@ const STALL_HINT: &str = "try again later, or raise the limit with `PROVENDER_ST
 #[derive(Debug)]
 pub(crate) enum GitInput {
     Nothing,
-    Bytes(Vec<u8>),
+    Text(String),
     File(File),
-}
-
-impl GitInput {
-    pub(crate) fn from_text(text: String) -> Self {
-        Self::Bytes(text.into_bytes())
-    }
 }
 
 /// Whether git talks to a server, which may stop responding.
@@ -355,7 +349,7 @@ impl GitWorkspace {
 
         let (stdin, text) = match input {
             GitInput::Nothing => (Stdio::null(), None),
-            GitInput::Bytes(bytes) => (Stdio::piped(), Some(bytes)),
+            GitInput::Text(text) => (Stdio::piped(), Some(text)),
             GitInput::File(file) => (file.into(), None),
         };
         let no_git = |source| GitError::no_git(&source);
@@ -465,8 +459,8 @@ impl GitWorkspace {
             }),
         };
         let workspace = self.dir.path().unchecked();
-        let error = GitError::from_failure(subcommand_name, message, login_hint, workspace);
-        error.with_location(self.trace().last_exchange().location)
+        let location = self.trace().last_exchange().location.map(Secret::new);
+        GitError::from_failure(subcommand_name, message, login_hint, location, workspace)
     }
 
     /// Returns an error once the server has sent too many objects, or neither output nor objects
@@ -526,10 +520,10 @@ fn with_streams(command: &mut Command, stdin: Stdio) -> &mut Command {
     command.stdin(stdin).stdout(Stdio::piped()).stderr(Stdio::piped())
 }
 
-async fn write_stdin(stdin: Option<ChildStdin>, text: Option<Vec<u8>>) -> Result<(), GitError> {
+async fn write_stdin(stdin: Option<ChildStdin>, text: Option<String>) -> Result<(), GitError> {
     if let (Some(mut stdin), Some(text)) = (stdin, text) {
         // If git does not read its input, its exit status explains why.
-        let _ = stdin.write_all(&text).await;
+        let _ = stdin.write_all(text.as_bytes()).await;
     }
     Ok(())
 }

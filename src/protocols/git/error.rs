@@ -105,13 +105,14 @@ impl GitError {
         subcommand: String,
         stderr: String,
         login_hint: Option<String>,
+        location: Option<Secret>,
         workspace: &Path,
     ) -> Self {
         let kind = GitErrorKind::from_stderr(&stderr);
         // A plain web server also responds with 404 for a missing commit, where a hint about the
         // login would mislead.
         let login_hint = if kind == GitErrorKind::NoRef { None } else { login_hint };
-        let error = Self::Failed { subcommand, stderr, login_hint, location: None };
+        let error = Self::Failed { subcommand, stderr, login_hint, location };
         if kind != GitErrorKind::Disk {
             return error;
         }
@@ -203,15 +204,7 @@ impl GitError {
         matches!(self, Self::Failed { stderr, .. } if stderr.contains(PROMPTS_DISABLED))
     }
 
-    /// This error with the `Location` of the redirect that has caused it.
-    pub(super) fn with_location(mut self, header: Option<String>) -> Self {
-        if let Self::Failed { location, .. } = &mut self {
-            *location = header.map(Secret::new);
-        }
-        self
-    }
-
-    /// The `Location` from [`Self::with_location`].
+    /// The `Location` of the redirect that has caused this error.
     pub(super) fn location(&self) -> Option<&str> {
         let Self::Failed { location, .. } = self else { return None };
         location.as_ref().map(Secret::expose)
@@ -355,7 +348,7 @@ mod tests {
     use super::*;
 
     fn failed(stderr: &str) -> GitError {
-        GitError::from_failure("clone".to_owned(), stderr.to_owned(), None, Path::new("."))
+        GitError::from_failure("clone".to_owned(), stderr.to_owned(), None, None, Path::new("."))
     }
 
     #[test]

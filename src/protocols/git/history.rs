@@ -90,7 +90,7 @@ impl History {
         // On standard input, a revision cannot pass for an option.
         let mut arguments: Vec<&str> = settings.iter().flat_map(|line| ["-c", line]).collect();
         arguments.extend(["cat-file", "--batch-check=%(objectname)"]);
-        let input = GitInput::from_text(format!("{revision}^{{commit}}\n"));
+        let input = GitInput::Text(format!("{revision}^{{commit}}\n"));
 
         let output = self.git(&arguments, input).await?;
         Ok(String::from_utf8_lossy(&output).trim().parse().ok())
@@ -180,7 +180,7 @@ impl History {
         if input.is_empty() {
             return Ok(Vec::new());
         }
-        self.stream(&["cat-file", mode, "--buffer"], GitInput::from_text(input)).await
+        self.stream(&["cat-file", mode, "--buffer"], GitInput::Text(input)).await
     }
 
     async fn git(&self, arguments: &[&str], input: GitInput) -> Result<Vec<u8>, GitError> {

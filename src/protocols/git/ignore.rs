@@ -36,7 +36,7 @@ impl GitClient {
     ) -> Result<Vec<IgnoredFile>, GitError> {
         let paths = files.iter().flat_map(|file| file.ancestors().take(2));
         let paths = paths.filter(|path| !path.as_os_str().is_empty());
-        let input = GitInput::from_text(paths.map(|path| pathspec(path) + "\0").collect());
+        let input = GitInput::Text(paths.map(|path| pathspec(path) + "\0").collect());
 
         // With the index, git would compare each path with each tracked file.
         let arguments = ["check-ignore", "--no-index", "--stdin", "-z", "--verbose"];

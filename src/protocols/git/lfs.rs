@@ -21,7 +21,7 @@ use crate::git::error::GitError;
 use crate::git::remote::is_http;
 use crate::git::source::GitSource;
 use crate::git::user_config::quote;
-use crate::git::workspace::GitWorkspace;
+use crate::git::workspace::{GitWorkspace, write_private};
 
 const FILTER_KEYS: [&str; 3] = ["filter.lfs.smudge", "filter.lfs.clean", "filter.lfs.process"];
 
@@ -69,7 +69,7 @@ impl GitClient {
 
         let server = read_lfs_url(workspace, commit).await;
         let text = server.map(|url| format!("[lfs]\n\turl = {}\n", quote(url.as_str())));
-        workspace.write_to_clone(".lfsconfig", &text.unwrap_or_default())?;
+        write_private(&workspace.clone_dir().join(".lfsconfig"), &text.unwrap_or_default())?;
 
         filters.extend(FETCH_ALL_CONFIG.map(str::to_owned));
         filters.push(PRIVATE_STORAGE_CONFIG.to_owned());

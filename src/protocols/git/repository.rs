@@ -275,7 +275,7 @@ impl GitRepository {
         arguments.extend(options);
         arguments.extend(["--", self.workspace.address()]);
 
-        let input = GitInput::from_text(refspecs.join("\n"));
+        let input = GitInput::Text(refspecs.join("\n"));
         self.workspace.git(CommandKind::Remote, &arguments, input).await?;
         self.check_indexes().await
     }
@@ -302,7 +302,7 @@ impl GitRepository {
 
     /// Runs a git command that talks to no server.
     pub(super) async fn run(&self, arguments: &[&str], input: String) -> Result<String, GitError> {
-        let output = self.workspace.git(CommandKind::Local, arguments, GitInput::from_text(input));
+        let output = self.workspace.git(CommandKind::Local, arguments, GitInput::Text(input));
         Ok(String::from_utf8_lossy(&output.await?).into_owned())
     }
 

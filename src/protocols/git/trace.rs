@@ -89,7 +89,7 @@ impl Trace {
         command.env("GIT_TRACE2_EVENT", self.events.unchecked());
 
         let http = TraceFile::create(&self.http)?;
-        if http.is_unnamed() || !has_custom_headers {
+        if http.unnamed.is_some() || !has_custom_headers {
             command.env("GIT_TRACE_CURL", self.http.unchecked());
             command.env("GIT_TRACE_CURL_NO_DATA", "1").env("GIT_TRACE_REDACT", "1");
         }
@@ -275,10 +275,6 @@ impl TraceFile {
             write_atomically_private(path, b"", Durability::Unsynced)?;
         }
         Ok(Self { path: path.clone(), unnamed })
-    }
-
-    fn is_unnamed(&self) -> bool {
-        self.unnamed.is_some()
     }
 }
 

@@ -62,10 +62,6 @@ impl GitWorkspace {
         self.clone_dir().join(".git")
     }
 
-    pub(crate) fn write_to_clone(&self, name: &str, text: &str) -> Result<(), DiskError> {
-        write_private(&self.clone_dir().join(name), text)
-    }
-
     /// The address that git fetches from. It can contain a password.
     pub(crate) fn address(&self) -> &str {
         self.access.address.as_ref().map_or("", Secret::expose)
