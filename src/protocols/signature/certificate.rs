@@ -63,6 +63,7 @@ pub(crate) struct SelfSignature<'a> {
 /// A primary key or subkey that may sign, with the signatures that authorize it.
 #[derive(Debug)]
 pub(crate) struct ValidSigningKey<'a> {
+    pub(crate) certificate: &'a Certificate,
     self_signature: SelfSignature<'a>,
     binding: Option<SubkeyBinding<'a>>,
 }
@@ -134,17 +135,14 @@ impl Certificate {
         limit: &WorkLimit,
     ) -> Result<ValidSigningKey<'a>, InvalidKeyReason> {
         let binding = match component {
+            ComponentKey::Primary if forbids_signing(self_signature.signature) => {
+                return Err(InvalidKeyReason::NotForSigning);
+            }
             ComponentKey::Primary => None,
             ComponentKey::Subkey(subkey) => Some(self.validate_binding(subkey, limit)?),
         };
 
-        let flags_signature =
-            binding.as_ref().map_or(self_signature.signature, |binding| binding.signature);
-        if forbids_signing(flags_signature) {
-            return Err(InvalidKeyReason::NotForSigning);
-        }
-
-        Ok(ValidSigningKey { self_signature: self_signature.clone(), binding })
+        Ok(ValidSigningKey { certificate: self, self_signature: self_signature.clone(), binding })
     }
 
     /// The self-signature of the primary key, with the revocations of the identity that it
@@ -223,6 +221,15 @@ impl Certificate {
 }
 
 impl ValidSigningKey<'_> {
+    /// Whether this key has made `signature` for `document`.
+    pub(crate) fn verify(&self, signature: &Signature, document: &[u8], limit: &WorkLimit) -> bool {
+        limit.charge_hashing(document);
+        limit.verify(|| match &self.binding {
+            None => signature.verify(&self.certificate.primary, document),
+            Some(binding) => signature.verify(&binding.subkey.key, document),
+        })
+    }
+
     /// The signatures that authorize this key: the self-signature and, for a subkey, its binding
     /// and back signature.
     pub(crate) fn signatures(&self) -> impl Iterator<Item = &Signature> {
@@ -232,9 +239,9 @@ impl ValidSigningKey<'_> {
     }
 
     /// Whether the primary key, the identity or the signing subkey is revoked.
-    pub(crate) fn is_revoked(&self, certificate: &Certificate, now: SystemTime) -> bool {
+    pub(crate) fn is_revoked(&self, now: SystemTime) -> bool {
         let subkey = self.binding.iter().flat_map(|binding| &binding.subkey.signatures);
-        certificate
+        self.certificate
             .revocations
             .iter()
             .chain(self.self_signature.revocations.iter().copied())
@@ -244,8 +251,8 @@ impl ValidSigningKey<'_> {
 
     /// The validity of the signing key. If a subkey signs, both the primary key and the subkey must
     /// be valid.
-    pub(crate) fn key_validity(&self, certificate: &Certificate, now: SystemTime) -> Validity {
-        let primary = key_validity(&certificate.primary, self.self_signature.signature, now);
+    pub(crate) fn key_validity(&self, now: SystemTime) -> Validity {
+        let primary = key_validity(&self.certificate.primary, self.self_signature.signature, now);
         match &self.binding {
             Some(binding) if primary == Validity::Current => {
                 key_validity(&binding.subkey.key, binding.signature, now)
@@ -256,8 +263,8 @@ impl ValidSigningKey<'_> {
 
     /// When the signing key expires. If a subkey signs, the earlier expiry of primary key and
     /// subkey.
-    pub(crate) fn expires_at(&self, certificate: &Certificate) -> Option<SystemTime> {
-        let primary = key_expiry(&certificate.primary, self.self_signature.signature);
+    pub(crate) fn expires_at(&self) -> Option<SystemTime> {
+        let primary = key_expiry(&self.certificate.primary, self.self_signature.signature);
         let binding = self.binding.as_ref();
         let subkey = binding.and_then(|binding| key_expiry(&binding.subkey.key, binding.signature));
         primary.into_iter().chain(subkey).min()

@@ -29,7 +29,7 @@ use pgp::packet::{Packet, PacketParser, Signature, SignatureType, SignatureVersi
 use pgp::types::Tag;
 
 use crate::signature::SigningKey;
-use crate::signature::certificate::{ComponentKey, InvalidKeyReason, ValidSigningKey};
+use crate::signature::certificate::{InvalidKeyReason, ValidSigningKey};
 use crate::signature::error::SignatureError;
 use crate::signature::packet::{
     Validity, created_at, find_unknown_critical, is_accepted_digest, issuer_ids, signature_validity,
@@ -226,7 +226,7 @@ impl SignerSearch {
         &mut self,
         signature: &Signature,
         certificates: &'a [Certificate],
-    ) -> Vec<CandidateKey<'a>> {
+    ) -> Vec<ValidSigningKey<'a>> {
         let mut candidates = Vec::new();
         for certificate in certificates {
             let components = certificate.find_issuers(signature);
@@ -251,9 +251,7 @@ impl SignerSearch {
                 match signing_key.and_then(|self_signature| {
                     certificate.validate_signing_key(component, self_signature, &self.work_limit)
                 }) {
-                    Ok(signing_key) => {
-                        candidates.push(CandidateKey { certificate, component, signing_key });
-                    }
+                    Ok(signing_key) => candidates.push(signing_key),
                     Err(reason) => self.invalid_keys.push((certificate.key_id(), reason)),
                 }
             }
@@ -264,7 +262,7 @@ impl SignerSearch {
 
     fn verify_with(
         &self,
-        candidates: &[CandidateKey<'_>],
+        candidates: &[ValidSigningKey<'_>],
         document: &[u8],
         signature: &Signature,
         now: SystemTime,
@@ -278,11 +276,8 @@ impl SignerSearch {
             return Err(SignatureError::Malformed);
         }
 
-        match candidates
-            .iter()
-            .find(|candidate| candidate.verify_signature(signature, document, &self.work_limit))
-        {
-            Some(candidate) => candidate.validate(signature, now),
+        match candidates.iter().find(|key| key.verify(signature, document, &self.work_limit)) {
+            Some(key) => key.validate(signature, now),
             None => Err(SignatureError::Mismatch { key_id }),
         }
     }
@@ -295,37 +290,16 @@ impl SignerSearch {
             return SignatureError::Malformed;
         }
 
-        let mut issuers: Vec<String> = signatures.packets.iter().flat_map(issuer_ids).collect();
-        issuers.sort();
-        issuers.dedup();
+        let issuers: BTreeSet<_> = signatures.packets.iter().flat_map(issuer_ids).collect();
         SignatureError::UnknownIssuer {
-            issuers,
+            issuers: Vec::from_iter(issuers),
             listed: self.listed,
             invalid_keys: self.invalid_keys,
         }
     }
 }
 
-struct CandidateKey<'a> {
-    certificate: &'a Certificate,
-    component: ComponentKey<'a>,
-    signing_key: ValidSigningKey<'a>,
-}
-
-impl CandidateKey<'_> {
-    fn verify_signature(
-        &self,
-        signature: &Signature,
-        document: &[u8],
-        work_limit: &WorkLimit,
-    ) -> bool {
-        work_limit.charge_hashing(document);
-        work_limit.verify(|| match self.component {
-            ComponentKey::Primary => signature.verify(&self.certificate.primary, document),
-            ComponentKey::Subkey(subkey) => signature.verify(&subkey.key, document),
-        })
-    }
-
+impl ValidSigningKey<'_> {
     /// Checks a cryptographically valid signature for unknown critical rules, revocation and
     /// expiry, in the order of facts/providers 3.7.
     fn validate(&self, signature: &Signature, now: SystemTime) -> Result<Signer, SignatureError> {
@@ -333,13 +307,12 @@ impl CandidateKey<'_> {
 
         // The signatures that bind the key count too, since a critical rule there may limit its
         // use.
-        if let Some(rule) = std::iter::once(signature)
-            .chain(self.signing_key.signatures())
-            .find_map(find_unknown_critical)
+        if let Some(rule) =
+            std::iter::once(signature).chain(self.signatures()).find_map(find_unknown_critical)
         {
             return Err(SignatureError::UnknownCriticalRule { key_id, rule });
         }
-        if self.signing_key.is_revoked(self.certificate, now) {
+        if self.is_revoked(now) {
             return Err(SignatureError::Revoked { key_id });
         }
 
@@ -352,7 +325,7 @@ impl CandidateKey<'_> {
 
         // An expired key is only reported here. The caller decides whether to accept it, since the
         // tools differ (facts/providers 3.8).
-        let expired = match self.signing_key.key_validity(self.certificate, now) {
+        let expired = match self.key_validity(now) {
             Validity::Current => None,
             Validity::Expired(at) => Some(KeyExpiry::Expired(at)),
             Validity::NotYetValid(at) => Some(KeyExpiry::NotYetValid(at)),
@@ -360,7 +333,7 @@ impl CandidateKey<'_> {
 
         // A key outside its validity period is already reported as such. For any other key, the
         // signatures that allow it to sign have to be current.
-        let mut bindings = self.signing_key.signatures();
+        let mut bindings = self.signatures();
         if expired.is_none()
             && bindings.any(|binding| signature_validity(binding, now) != Validity::Current)
         {
@@ -372,7 +345,7 @@ impl CandidateKey<'_> {
             signed_at: created_at(signature),
             fingerprint: self.certificate.fingerprint(),
             expired,
-            expires_at: self.signing_key.expires_at(self.certificate),
+            expires_at: self.expires_at(),
         })
     }
 }

@@ -1,5 +1,6 @@
 //! Reads the issuer, validity period, digest and critical subpackets of one signature packet.
 
+use std::collections::BTreeSet;
 use std::time::{Duration, SystemTime};
 
 use pgp::crypto::hash::HashAlgorithm;
@@ -64,14 +65,11 @@ pub(crate) fn is_accepted_digest(digest: HashAlgorithm) -> bool {
 }
 
 /// The ids of the keys that a signature names as its issuer: 16 upper-case hex digits each.
-pub(crate) fn issuer_ids(signature: &Signature) -> Vec<String> {
+pub(crate) fn issuer_ids(signature: &Signature) -> BTreeSet<String> {
     let by_id = signature.issuer_key_id().into_iter().map(|id| format_key_id(*id));
     let by_fingerprint = signature.issuer_fingerprint().into_iter().filter_map(fingerprint_key_id);
 
-    let mut ids: Vec<String> = by_id.chain(by_fingerprint).collect();
-    ids.sort();
-    ids.dedup();
-    ids
+    by_id.chain(by_fingerprint).collect()
 }
 
 /// The key id within a fingerprint: the end of a version 4 fingerprint, the start of a version 6
