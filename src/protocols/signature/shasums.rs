@@ -58,29 +58,6 @@ pub enum FilenamePolicy {
     Any,
 }
 
-impl FilenamePolicy {
-    /// Fails unless a source may call the package `filename`. `has_matching_name` says whether its
-    /// document has a name that matches the package.
-    pub(crate) fn check(
-        self,
-        id: &PackageId,
-        filename: &str,
-        has_matching_name: impl FnOnce() -> bool,
-    ) -> Result<(), ShasumsError> {
-        let is_allowed = || {
-            self == Self::Any && !id.is_filename_of_other_package(filename) && !has_matching_name()
-        };
-        if id.matches_filename(filename) || is_allowed() {
-            return Ok(());
-        }
-
-        Err(ShasumsError::FilenameMismatch {
-            filename: filename.to_owned(),
-            expected: id.archive_name(),
-        })
-    }
-}
-
 impl Shasums {
     /// The maximum size of a document or its signature in bytes. A version has at most a few dozen
     /// packages, and a line takes about 130 bytes.
@@ -134,8 +111,16 @@ impl Shasums {
         filename: &str,
         policy: FilenamePolicy,
     ) -> Result<Sha256Digest, ShasumsError> {
-        policy.check(id, filename, || self.find_package_digest(id).is_some())?;
-        self.file_digest(filename)
+        let is_allowed = id.matches_filename(filename)
+            || (policy == FilenamePolicy::Any
+                && !id.is_filename_of_other_package(filename)
+                && self.find_package_digest(id).is_none());
+        if is_allowed {
+            return self.file_digest(filename);
+        }
+
+        let filename = filename.to_owned();
+        Err(ShasumsError::FilenameMismatch { filename, expected: id.archive_name() })
     }
 
     /// The digest of the file with the canonical name, or else of the first whose name matches the
