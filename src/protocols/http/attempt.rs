@@ -220,7 +220,7 @@ pub(crate) async fn name_proxy<T>(
     let Err(HttpError::Transport { url, attempts, source }) = result else { return result };
 
     let mut response = None;
-    if matches!(source.kind(), TransportErrorKind::Proxy | TransportErrorKind::ProxyRefused(_)) {
+    if matches!(source.kind, TransportErrorKind::Proxy | TransportErrorKind::ProxyRefused(_)) {
         let probe = Box::pin(proxy.probe_tunnel(target));
         response = tokio::time::timeout(TIMEOUT, probe).await.ok().flatten();
     }

@@ -195,7 +195,7 @@ impl HttpError {
 
     /// The kind of network error, if this is one.
     pub(crate) fn transport_kind(&self) -> Option<TransportErrorKind> {
-        if let Self::Transport { source, .. } = self { Some(source.kind()) } else { None }
+        if let Self::Transport { source, .. } = self { Some(source.kind) } else { None }
     }
 }
 
@@ -278,13 +278,13 @@ pub(crate) fn allow_host_hint(host: &str) -> String {
 
 fn transport_failure(url: &RedactedUrl, error: &TransportError) -> Option<RequestFailure> {
     let server = host_and_port(&Url::parse(&url.to_string()).ok()?)?;
-    Some(RequestFailure { server, status: None, is_transient: error.kind().is_transient() })
+    Some(RequestFailure { server, status: None, is_transient: error.kind.is_transient() })
 }
 
 fn transport_hint(error: &TransportError) -> Option<String> {
     use TransportErrorKind::{ConnectTimeout, ConnectionRefused, Dns, ProxyRefused, Unreachable};
 
-    match (error.kind(), error.proxy()) {
+    match (error.kind, error.proxy.as_deref()) {
         // With a proxy, this machine resolves and connects only to the proxy, so these errors are
         // about the proxy.
         (Dns | ConnectionRefused | Unreachable, Some((proxy, _))) => {

@@ -8,43 +8,58 @@ use crate::http::challenge::Challenges;
 use crate::http::proxy::ProxyUrl;
 
 /// Kinds of network errors.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum TransportErrorKind {
+    #[error("the host name could not be resolved")]
     Dns,
     /// No server is listening.
+    #[error("the connection was refused")]
     ConnectionRefused,
     /// There is no route to the network or host.
+    #[error("the host is unreachable")]
     Unreachable,
     /// The proxy did not establish a connection.
+    #[error("cannot connect through the proxy")]
     Proxy,
     /// The proxy has answered the request for a tunnel with this status.
+    #[error("cannot connect through the proxy")]
     ProxyRefused(u16),
     /// The server's certificate was not issued by a trusted authority.
+    #[error("the server's certificate was issued by an authority that is not trusted")]
     UnknownIssuer,
-    /// The server's certificate has `CA:TRUE`, and is not trusted itself.
+    #[error("the server's certificate has `CA:TRUE`, and is not trusted itself")]
     CaUsedAsServer,
     /// The signature of a certificate or of the handshake is wrong, or its RSA key is too short.
+    #[error("the server's certificate is not valid")]
     BadSignature,
     /// The server's certificate has another problem: expired, wrong host name, ...
+    #[error("the server's certificate is not valid")]
     Certificate,
     /// The server's certificate or an intermediate one has a form that the verifier refuses, such as
     /// X.509 version 1 or critical certificate policies. The tools accept some of these.
+    #[error("the server's certificate chain has an unsupported form")]
     UnsupportedCertificate,
-    /// The server requires a client certificate.
+    #[error("the server requires a client certificate")]
     ClientCertificateRequired,
     /// The response to the handshake is not TLS. Usually the server speaks plain http.
+    #[error("the server did not respond with TLS")]
     NotTls,
     /// Any other TLS error.
+    #[error("the TLS handshake failed")]
     Tls,
+    #[error("connecting took too long")]
     ConnectTimeout,
-    /// The server stopped sending data.
+    #[error("the server stopped sending data")]
     Stalled,
     /// The whole request took too long.
+    #[error("the response took too long")]
     TimedOut,
-    /// The connection ended before the response was complete.
+    #[error("the connection ended before the response was complete")]
     Truncated,
     /// The request cannot be sent, usually because its URL is too long.
+    #[error("the request is too long or not valid")]
     InvalidRequest,
+    #[error("the request failed")]
     Other,
 }
 
@@ -64,42 +79,14 @@ impl TransportErrorKind {
                 | Self::InvalidRequest
         )
     }
-
-    fn description(self) -> &'static str {
-        match self {
-            Self::Dns => "the host name could not be resolved",
-            Self::ConnectionRefused => "the connection was refused",
-            Self::Unreachable => "the host is unreachable",
-            Self::Proxy | Self::ProxyRefused(_) => "cannot connect through the proxy",
-            Self::UnknownIssuer => {
-                "the server's certificate was issued by an authority that is not trusted"
-            }
-            Self::CaUsedAsServer => {
-                "the server's certificate has `CA:TRUE`, and is not trusted itself"
-            }
-            Self::Certificate | Self::BadSignature => "the server's certificate is not valid",
-            Self::UnsupportedCertificate => {
-                "the server's certificate chain has an unsupported form"
-            }
-            Self::ClientCertificateRequired => "the server requires a client certificate",
-            Self::NotTls => "the server did not respond with TLS",
-            Self::Tls => "the TLS handshake failed",
-            Self::ConnectTimeout => "connecting took too long",
-            Self::Stalled => "the server stopped sending data",
-            Self::TimedOut => "the response took too long",
-            Self::Truncated => "the connection ended before the response was complete",
-            Self::InvalidRequest => "the request is too long or not valid",
-            Self::Other => "the request failed",
-        }
-    }
 }
 
 /// A network error that left a request without a complete response. It displays as a short
 /// description, and its source has the details.
 #[derive(Debug, thiserror::Error)]
-#[error("{}", kind.description())]
+#[error("{kind}")]
 pub struct TransportError {
-    kind: TransportErrorKind,
+    pub(super) kind: TransportErrorKind,
     #[source]
     detail: Option<InnermostError>,
     /// Whether the connection was closed early, without a TCP error.
@@ -108,7 +95,7 @@ pub struct TransportError {
     pub(super) is_final: bool,
     /// The proxy that the request went through, and the authentication schemes that the proxy
     /// offers.
-    proxy: Option<Box<(ProxyUrl, Challenges)>>,
+    pub(super) proxy: Option<Box<(ProxyUrl, Challenges)>>,
 }
 
 /// The most specific description of a network error, usually the innermost cause from the HTTP and
@@ -118,14 +105,6 @@ pub struct TransportError {
 struct InnermostError(String);
 
 impl TransportError {
-    pub(crate) fn kind(&self) -> TransportErrorKind {
-        self.kind
-    }
-
-    pub(crate) fn proxy(&self) -> Option<&(ProxyUrl, Challenges)> {
-        self.proxy.as_deref()
-    }
-
     fn new(kind: TransportErrorKind, detail: Option<InnermostError>) -> Self {
         Self { kind, detail, is_unexpected_eof: false, is_final: false, proxy: None }
     }

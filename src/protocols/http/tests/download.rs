@@ -212,7 +212,7 @@ async fn download_that_is_always_truncated_fails() {
     let error = run(&request(&server, 2)).await.unwrap_err();
 
     assert!(
-        matches!(&error, HttpError::Transport { attempts: 3, source, .. } if source.kind() == TransportErrorKind::Truncated),
+        matches!(&error, HttpError::Transport { attempts: 3, source, .. } if source.kind == TransportErrorKind::Truncated),
         "{error:?}"
     );
     assert_eq!((server.requests().len(), error.kind()), (3, ErrorKind::Remote));
@@ -302,7 +302,7 @@ async fn stalled_download_times_out() {
     let error = run_with(&client, &request(&server, 1), &NoProgress).await.unwrap_err();
 
     assert!(
-        matches!(&error, HttpError::Transport { source, .. } if source.kind() == TransportErrorKind::Stalled),
+        matches!(&error, HttpError::Transport { source, .. } if source.kind == TransportErrorKind::Stalled),
         "{error:?}"
     );
     assert_eq!(server.requests().len(), 2);

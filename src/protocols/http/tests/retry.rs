@@ -81,7 +81,7 @@ async fn error_reports_the_number_of_attempts_and_the_last_cause() {
     let expected = format!("no complete response from `{}` after 3 attempts", server.url("/"));
     assert_eq!(error.to_string(), expected);
     assert!(
-        matches!(&error, HttpError::Transport { source, .. } if source.kind() == TransportErrorKind::Truncated),
+        matches!(&error, HttpError::Transport { source, .. } if source.kind == TransportErrorKind::Truncated),
         "{error:?}"
     );
 }
