@@ -215,17 +215,17 @@ impl AccessRules {
 
     /// Remembers a URL as chosen by the user.
     pub fn add_user_origin(&self, url: &Url) {
-        insert_origin(&self.user_origins, url);
+        self.user_origins.lock().extend(origin(url));
 
         let mut encrypted = url.clone();
         if url.scheme() == "http" && encrypted.set_scheme("https").is_ok() {
-            insert_origin(&self.user_origins, &encrypted);
+            self.user_origins.lock().extend(origin(&encrypted));
         }
     }
 
     /// Remembers that a third-party module needs the registry at `url`.
     pub fn add_third_party_registry(&self, url: &Url) {
-        insert_origin(&self.third_party_registries, url);
+        self.third_party_registries.lock().extend(origin(url));
     }
 
     /// Who chose the registry at `url`. A registry that the user has not named counts as
@@ -242,24 +242,18 @@ impl AccessRules {
 
     /// The access level of a request for `url`, by the table in the module's documentation.
     pub(crate) fn access(&self, specified_by: SpecifiedBy, url: &Url) -> AccessLevel {
-        match (specified_by, self.purpose) {
-            (_, _) if self.allowed.contains(url) => AccessLevel::Full,
-            (_, DownloadPurpose::LocalUse | DownloadPurpose::Mirror) if self.has_token(url) => {
-                AccessLevel::Full
-            }
-            (SpecifiedBy::User, DownloadPurpose::LocalUse | DownloadPurpose::Mirror) => {
-                AccessLevel::Full
-            }
-            (_, DownloadPurpose::LocalUse) if self.is_user_origin(url) => AccessLevel::Full,
-            (_, DownloadPurpose::LocalUse) => AccessLevel::HostCredentials,
-            (_, DownloadPurpose::Mirror | DownloadPurpose::MirrorOnRequest)
-                if self.is_user_origin(url) =>
-            {
-                AccessLevel::PrivateNetwork
-            }
-            (_, DownloadPurpose::Mirror | DownloadPurpose::MirrorOnRequest) => {
-                AccessLevel::PublicNetwork
-            }
+        let is_trusted = self.purpose != DownloadPurpose::MirrorOnRequest
+            && (specified_by == SpecifiedBy::User || self.has_token(url));
+        if is_trusted || self.allowed.contains(url) {
+            return AccessLevel::Full;
+        }
+
+        let is_local_use = self.purpose == DownloadPurpose::LocalUse;
+        match (is_local_use, self.is_user_origin(url)) {
+            (true, true) => AccessLevel::Full,
+            (true, false) => AccessLevel::HostCredentials,
+            (false, true) => AccessLevel::PrivateNetwork,
+            (false, false) => AccessLevel::PublicNetwork,
         }
     }
 
@@ -317,10 +311,6 @@ impl AccessRules {
     pub(super) fn is_user_origin(&self, url: &Url) -> bool {
         contains_origin(&self.user_origins, url)
     }
-}
-
-fn insert_origin(origins: &Mutex<BTreeSet<String>>, url: &Url) {
-    origins.lock().extend(origin(url));
 }
 
 fn contains_origin(origins: &Mutex<BTreeSet<String>>, url: &Url) -> bool {
