@@ -40,9 +40,10 @@ pub(crate) struct RateLimiter {
 /// The maximum number of successful responses needed to raise the limit by one.
 const MAX_THRESHOLD: usize = 64;
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct LimiterState {
-    max_in_flight: usize,
+    /// `None` until the host has reported too many requests.
+    max_in_flight: Option<usize>,
     in_flight: usize,
     not_before: Option<Instant>,
     /// Successful responses since `max_in_flight` last changed.
@@ -53,23 +54,8 @@ struct LimiterState {
     accepted: u64,
     /// How many downloads the host is sending now.
     downloads: usize,
-    /// Whether packages may be fetched in ranges.
-    supports_ranges: bool,
-}
-
-impl Default for LimiterState {
-    fn default() -> Self {
-        Self {
-            max_in_flight: usize::MAX,
-            in_flight: 0,
-            not_before: None,
-            successes: 0,
-            threshold: 0,
-            accepted: 0,
-            downloads: 0,
-            supports_ranges: true,
-        }
-    }
+    /// Whether packages may no longer be fetched in ranges.
+    are_ranges_disabled: bool,
 }
 
 /// When the next request may be sent.
@@ -132,17 +118,18 @@ impl RateLimiter {
 
     /// Whether packages may be fetched in ranges: no range request has failed so far.
     pub(crate) fn supports_ranges(&self) -> bool {
-        self.state.lock().supports_ranges
+        !self.state.lock().are_ranges_disabled
     }
 
     pub(crate) fn disable_ranges(&self) {
-        self.state.lock().supports_ranges = false;
+        self.state.lock().are_ranges_disabled = true;
     }
 }
 
 impl LimiterState {
     fn record_rate_limit(&mut self, now: Instant, until: Instant) {
-        self.max_in_flight = (self.max_in_flight.min(self.in_flight) / 2).max(1);
+        let running = self.max_in_flight.map_or(self.in_flight, |limit| limit.min(self.in_flight));
+        self.max_in_flight = Some((running / 2).max(1));
         self.successes = 0;
 
         // Double the threshold only once per pause, since concurrent requests all report the same
@@ -158,7 +145,7 @@ impl LimiterState {
         self.successes += 1;
         if self.successes >= self.threshold {
             self.successes = 0;
-            self.max_in_flight = self.max_in_flight.saturating_add(1);
+            self.max_in_flight = self.max_in_flight.map(|limit| limit.saturating_add(1));
         }
     }
 
@@ -166,7 +153,7 @@ impl LimiterState {
         if let Some(time) = self.not_before.filter(|time| *time > now) {
             return Readiness::At(time);
         }
-        if self.in_flight >= self.max_in_flight {
+        if self.max_in_flight.is_some_and(|limit| self.in_flight >= limit) {
             return Readiness::AfterRelease;
         }
 
