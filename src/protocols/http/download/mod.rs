@@ -24,7 +24,7 @@ use provender_foundation::task::boxed;
 
 use crate::http::client::Client;
 use crate::http::download::ranges::RangeSource;
-use crate::http::download::transfer::{Transfer, TransferOutcome};
+use crate::http::download::transfer::Transfer;
 use crate::http::error::HttpError;
 use crate::http::retry::RetryPolicy;
 
@@ -100,6 +100,8 @@ pub struct DownloadedFile {
     pub size: u64,
     /// The URL that sent the package, after redirects.
     pub(crate) final_url: Url,
+    /// Whether the file combines several responses.
+    is_multipart: bool,
 }
 
 /// Gets a new download URL from the registry or mirror that issued the first one, which may have
@@ -166,9 +168,8 @@ impl Client {
         progress: &dyn DownloadProgress,
     ) -> Result<DownloadedFile, HttpError> {
         if let Some(digest) = request.digest {
-            let transfer = Transfer::new(self, request, target, progress, true)?;
-            let TransferOutcome { downloaded, is_multipart } = transfer.run().await?;
-            if !is_multipart || downloaded.digest == digest {
+            let downloaded = Transfer::new(self, request, target, progress, true)?.run().await?;
+            if !downloaded.is_multipart || downloaded.digest == digest {
                 return Ok(downloaded);
             }
 
@@ -177,7 +178,6 @@ impl Client {
             progress.restart();
         }
 
-        let transfer = Transfer::new(self, request, target, progress, false)?;
-        Ok(transfer.run().await?.downloaded)
+        Transfer::new(self, request, target, progress, false)?.run().await
     }
 }

@@ -35,7 +35,6 @@ use crate::http::client::{Client, Pool};
 use crate::http::download::resume::{ContentRange, Validator};
 use crate::http::download::speed_monitor::SpeedMonitor;
 use crate::http::error::HttpError;
-use crate::http::response_details::SentAuthentication;
 use crate::http::retry::rate_limiter::RateLimiter;
 use crate::http::transport_error::TransportError;
 
@@ -65,25 +64,6 @@ pub struct RangeSource {
 }
 
 impl RangeSource {
-    /// Takes the URL that sent `stream` as the source of ranges. `bearer` is kept only if the
-    /// request for that URL carried it.
-    pub(crate) fn new(
-        client: &Client,
-        stream: &ResponseStream,
-        bearer: Option<&Secret>,
-        validator: &Validator,
-        total: u64,
-    ) -> Self {
-        let is_sent = stream.details.sent == SentAuthentication::Token;
-        Self {
-            client: client.with_specified_by(stream.specified_by),
-            url: stream.url.clone(),
-            bearer: if is_sent { bearer.cloned() } else { None },
-            validator: validator.clone(),
-            total,
-        }
-    }
-
     /// The size of the whole package.
     pub fn total(&self) -> u64 {
         self.total

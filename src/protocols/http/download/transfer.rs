@@ -19,7 +19,7 @@ use crate::http::download::speed_monitor::SpeedMonitor;
 use crate::http::download::{DownloadProgress, DownloadRequest, DownloadedFile};
 use crate::http::error::HttpError;
 use crate::http::get::{MAX_ERROR_BODY_SIZE, OverflowPolicy, ends_with_connection, read_response};
-use crate::http::response_details::{refusal_reason, sent_secrets};
+use crate::http::response_details::{SentAuthentication, refusal_reason, sent_secrets};
 use crate::http::retry::Attempts;
 use crate::http::retry::rate_limiter::Permit;
 use crate::http::transport_error::TransportError;
@@ -64,14 +64,6 @@ pub(crate) struct Transfer<'a> {
     final_url: Url,
 }
 
-/// The result of a finished transfer. The file's digest has not been compared with the expected one
-/// yet.
-pub(crate) struct TransferOutcome {
-    pub(crate) downloaded: DownloadedFile,
-    /// Whether the file combines several responses.
-    pub(crate) is_multipart: bool,
-}
-
 impl<'a> Transfer<'a> {
     /// With `is_verified`, the caller compares the result with a known digest. Only then does the
     /// transfer continue the existing contents of `target`, and use ranges.
@@ -109,7 +101,7 @@ impl<'a> Transfer<'a> {
     }
 
     /// Tries until the package is complete or there are no retries left.
-    pub(crate) async fn run(mut self) -> Result<TransferOutcome, HttpError> {
+    pub(crate) async fn run(mut self) -> Result<DownloadedFile, HttpError> {
         if self.is_complete().await? {
             return self.finish().await;
         }
@@ -410,8 +402,15 @@ impl<'a> Transfer<'a> {
             return None;
         }
 
-        let validator = self.validator.as_ref()?;
-        Some(RangeSource::new(self.client, stream, self.bearer(), validator, self.total?))
+        // The ranges come from the URL that sent `stream`, with the token only if that URL got it.
+        let is_token_sent = stream.details.sent == SentAuthentication::Token;
+        Some(RangeSource {
+            validator: self.validator.clone()?,
+            total: self.total?,
+            client: self.client.with_specified_by(stream.specified_by),
+            url: stream.url.clone(),
+            bearer: if is_token_sent { self.bearer().cloned() } else { None },
+        })
     }
 
     /// Writes the ranges to the sink. Returns whether all of them arrived. Each range has checked its
@@ -482,12 +481,12 @@ impl<'a> Transfer<'a> {
         has_progressed
     }
 
-    async fn finish(self) -> Result<TransferOutcome, HttpError> {
-        let downloaded = DownloadedFile {
+    async fn finish(self) -> Result<DownloadedFile, HttpError> {
+        Ok(DownloadedFile {
             digest: self.sink.finish().await?,
             size: self.offset,
             final_url: self.final_url,
-        };
-        Ok(TransferOutcome { downloaded, is_multipart: self.is_multipart })
+            is_multipart: self.is_multipart,
+        })
     }
 }
