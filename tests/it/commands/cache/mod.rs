@@ -2,8 +2,6 @@
 
 mod concurrency;
 mod corruption;
-#[cfg(unix)]
-mod in_place;
 mod lifecycle;
 mod maintenance;
 #[cfg(unix)]
@@ -11,6 +9,8 @@ mod modules;
 mod offline;
 mod plugin_cache;
 mod plugin_cache_lock;
+#[cfg(unix)]
+mod read_only_commands;
 #[cfg(unix)]
 mod restored;
 mod reuse;

@@ -3,7 +3,7 @@
 #[cfg(unix)]
 mod generated;
 #[cfg(target_os = "linux")]
-mod screens;
+mod output;
 mod sources;
 
 use std::fs;

@@ -4,18 +4,18 @@ mod advice;
 mod company_network;
 mod errors;
 mod file_encodings;
+mod grouped_errors;
 mod help;
 mod hinted_commands;
 mod hints;
 mod json;
 mod many_roots;
 mod markdown;
-mod one_cause;
 mod options;
-mod other_tools;
 mod output;
 #[cfg(target_os = "linux")]
-mod screens;
-mod usage;
+mod progress;
 #[cfg(target_os = "linux")]
-mod waiting;
+mod terminal;
+mod terraform_syntax;
+mod usage;

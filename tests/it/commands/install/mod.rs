@@ -1,7 +1,7 @@
 //! `install`.
 
+mod addresses;
 mod after_edit;
-mod directory;
 mod downgrades;
 #[cfg(unix)]
 mod from_mirror;

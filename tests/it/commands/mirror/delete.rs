@@ -1,4 +1,4 @@
-//! `mirror delete` of denied packages. Published versions are in `publish/lifetime.rs`.
+//! `mirror delete` of denied packages. Published versions are in `publish/immutability.rs`.
 
 use provender_test_support::archive::{archive_file, zip};
 use provender_test_support::fixtures::basic::{CONFIG, Fixture, run_line};

@@ -13,7 +13,6 @@ mod bucket_modules;
 mod buckets;
 mod content;
 mod damaged_catalogs;
-mod dead_matches;
 #[cfg(unix)]
 mod delete;
 #[cfg(unix)]
@@ -21,7 +20,8 @@ mod direct;
 mod failures;
 mod from;
 mod http2;
-mod later_names;
+#[cfg(unix)]
+mod interrupted_writers;
 mod leftovers;
 mod listings;
 mod location;
@@ -29,11 +29,13 @@ mod lock_files;
 #[cfg(unix)]
 mod many_modules;
 #[cfg(unix)]
-mod mirror_requirements;
+mod missed_transfers;
+mod missing_packages;
 mod module_lock;
 #[cfg(unix)]
 mod module_modes;
 mod modules;
+mod name_collisions;
 #[cfg(unix)]
 mod newer_catalogs;
 #[cfg(unix)]
@@ -43,12 +45,14 @@ mod oci_lag;
 #[cfg(unix)]
 mod oci_services;
 mod old_releases;
-mod omitted;
+mod omitted_packages;
 mod patterns;
+#[cfg(unix)]
+mod project_requirements;
 mod prune;
-mod prune_evidence;
-mod removed;
-mod reported;
+mod prune_shared;
+mod removed_packages;
+mod reported_hashes;
 #[cfg(unix)]
 mod repositories;
 #[cfg(unix)]
@@ -59,18 +63,14 @@ mod selection;
 mod separate_checksums;
 #[cfg(unix)]
 mod stack_catalogs;
-mod stale;
-#[cfg(unix)]
-mod stopped_writers;
 #[cfg(unix)]
 mod storage;
 mod subcommands;
 mod subdirectories;
 mod tofu_index;
 #[cfg(unix)]
-mod transfer_losses;
-#[cfg(unix)]
 mod unindexed;
+mod uninstallable_matches;
 mod verify;
 #[cfg(unix)]
 mod verify_modules;

@@ -1,7 +1,7 @@
 //! `provender publish` and `provender mirror delete`. Promise 9 is in `security/uploads.rs`.
 
-mod lifetime;
+mod from;
+mod immutability;
 mod modules;
-mod move_in;
 mod providers;
 mod upload;

@@ -20,9 +20,9 @@ mod open_server;
 mod pasting;
 #[cfg(unix)]
 mod plain_http;
-mod providers;
 #[cfg(unix)]
-mod publishing;
+mod private_sources;
+mod providers;
 #[cfg(unix)]
 mod secrets;
 #[cfg(unix)]

@@ -16,8 +16,8 @@ use provender_test_support::serve::{MirrorServer, RawResponse, TOKEN};
 use provender_test_support::{TestContext, programs, tree};
 
 use super::browser::Browser;
-use super::damage::wait_for_home;
-use super::page::write_catalog;
+use super::damage_check::wait_for_home;
+use super::pages::write_catalog;
 
 const MODULE_PAGE: &str = "-/modules/registry.example.test/acme/vpc/aws";
 const SIGN_OUT: &str = "header nav button";

@@ -3,13 +3,13 @@
 mod access;
 mod browser;
 mod browsing;
-mod damage;
+mod damage_check;
 mod listing;
 mod module_page;
 mod modules;
 mod open_packages;
 mod operation;
-mod page;
+mod pages;
 mod policy;
 mod providers;
 mod routes;

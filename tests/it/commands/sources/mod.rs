@@ -1,6 +1,5 @@
 //! Where `install`, `lock` and `mirror` get packages from.
 
-mod agreement;
 mod buckets;
 mod cli_config_syntax;
 mod expired_urls;
@@ -22,5 +21,6 @@ mod object_urls;
 mod plain_network_mirror;
 #[cfg(unix)]
 mod public_hosts;
+mod same_source;
 #[cfg(unix)]
 mod unusual_setups;

@@ -1,13 +1,13 @@
 //! `upgrade`, and the summary for pull requests.
 
+mod breaking_changes;
+mod downgrades;
 mod from;
 #[cfg(unix)]
 mod git;
-mod impact;
+mod held_back;
 mod locals;
-mod obstacles;
 mod stages;
-mod way_back;
 
 use std::time::Duration;
 

@@ -18,7 +18,7 @@ use provender_test_support::process::{WAIT_TIMEOUT, pause_polling};
 use provender_test_support::serve::MirrorServer;
 use provender_test_support::{TestBucket, tree};
 
-use super::page::write_catalog;
+use super::pages::write_catalog;
 
 const ATTENTION: &str = "Needs attention";
 const DAMAGED: &str = ">damaged</span>";
