@@ -59,8 +59,7 @@ pub struct Mirror {
 type CatalogChange<'a> = dyn FnMut(&mut Catalog, &Catalog) -> Result<(), Diagnostic> + Send + 'a;
 
 /// A catalog that was stored, but whose index files are not written yet.
-pub(crate) struct UnindexedCatalog<T> {
-    pub(crate) result: T,
+pub(crate) struct UnindexedCatalog {
     /// The entries whose index files may have changed.
     changed: BTreeSet<EntryId>,
     /// The packages to delete once no index file lists them.
@@ -163,15 +162,16 @@ impl Mirror {
     ) -> Result<T, Diagnostic> {
         self.adopt(snapshot).await?;
 
+        let mut result = None;
         let mut change = |catalog: &mut Catalog, earlier: &Catalog| {
-            let result = change(catalog)?;
+            result = Some(change(catalog)?);
             if self.quota.is_some() {
                 mark_pulled(catalog, earlier, Timestamp::now());
             }
             if let Some(versions) = &self.earlier_versions {
                 versions.date_new_versions(catalog, earlier, Timestamp::now());
             }
-            Ok(result)
+            Ok(())
         };
         let swapped = self.swap(snapshot, &mut change).await?;
 
@@ -181,35 +181,19 @@ impl Mirror {
             Box::pin(self.finish_uploads(&snapshot.catalog, swapped.replaced)).await?;
             self.note_unmigrated(&snapshot.catalog);
         }
-        Ok(swapped.result)
+        Ok(result.expect("a swap succeeds only after its change"))
     }
 
     /// The compare-and-swap of [`Self::update`]. `change` also gets the stored catalog. The
     /// recorded rules apply to its result, so no writer lists a version that they deny.
-    pub(crate) async fn swap<T: Send>(
-        &self,
-        snapshot: &mut CatalogSnapshot,
-        change: &mut (impl FnMut(&mut Catalog, &Catalog) -> Result<T, Diagnostic> + Send),
-    ) -> Result<UnindexedCatalog<T>, Diagnostic> {
-        let mut result = None;
-        let mut apply = |catalog: &mut Catalog, stored: &Catalog| {
-            result = Some(change(catalog, stored)?);
-            Ok(())
-        };
-
-        let UnindexedCatalog { changed, replaced, _lock: lock, result: () } =
-            self.swap_with(snapshot, &mut apply).await?;
-        let result = result.expect("a swap succeeds only after its change");
-        Ok(UnindexedCatalog { result, changed, replaced, _lock: lock })
-    }
-
-    /// [`Self::swap`] without type parameters, so that it is compiled once for all its callers.
+    ///
+    /// It has no type parameters, so that it is compiled once for all its callers.
     #[boxed]
-    async fn swap_with(
+    pub(crate) async fn swap(
         &self,
         snapshot: &mut CatalogSnapshot,
         change: &mut CatalogChange<'_>,
-    ) -> Result<UnindexedCatalog<()>, Diagnostic> {
+    ) -> Result<UnindexedCatalog, Diagnostic> {
         // Rules that were read long ago may deny what their operator has allowed since.
         let mut rules = Box::pin(self.known_rules()).await?;
         if !rules.is_empty() {
@@ -239,7 +223,7 @@ impl Mirror {
         rules: &RecordedRules,
         snapshot: &mut CatalogSnapshot,
         change: &mut CatalogChange<'_>,
-    ) -> Result<UnindexedCatalog<()>, Diagnostic> {
+    ) -> Result<UnindexedCatalog, Diagnostic> {
         for attempt in 0..MAX_ATTEMPTS {
             self.refresh(snapshot).await?;
 
@@ -273,7 +257,7 @@ impl Mirror {
                 *snapshot = CatalogSnapshot { catalog, revision: Some(revision) };
             }
 
-            return Ok(UnindexedCatalog { result: (), changed, replaced, _lock: lock });
+            return Ok(UnindexedCatalog { changed, replaced, _lock: lock });
         }
 
         Err(self.contention_error(&snapshot.catalog))

@@ -104,8 +104,13 @@ impl Mirror {
         snapshot: &mut CatalogSnapshot,
         archives: &[HashedArchive],
     ) -> Result<Vec<Diagnostic>, Diagnostic> {
-        let mut add = |catalog: &mut Catalog, _: &Catalog| Ok(self.add(scan, archives, catalog));
-        Ok(self.swap(snapshot, &mut add).await?.result)
+        let mut conflicts = Vec::new();
+        let mut add = |catalog: &mut Catalog, _: &Catalog| {
+            conflicts = self.add(scan, archives, catalog);
+            Ok(())
+        };
+        self.swap(snapshot, &mut add).await?;
+        Ok(conflicts)
     }
 
     /// Adds `archives`, and the packages of `scan` that need no reading. Returns the errors.

@@ -28,7 +28,6 @@ mod unindexed;
 
 use std::collections::BTreeSet;
 
-use futures_util::future::BoxFuture;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -42,6 +41,7 @@ pub(crate) use unindexed::{Layout, UnindexedPackage, link_error};
 
 use provender_foundation::address::{Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, notice, with_causes};
+use provender_foundation::task::boxed;
 use provender_packages::context::RunContext;
 use provender_packages::report::{SilentReporter, WriteMode, pluralize};
 
@@ -133,30 +133,26 @@ impl Mirror {
     /// Adds to a provider's catalog the packages that only its index files list, and returns
     /// whether there were any. Rewrites index files only to repair misplaced hashes. Does nothing
     /// for modules.
-    pub(crate) fn adopt<'a>(
-        &'a self,
-        snapshot: &'a mut CatalogSnapshot,
-    ) -> BoxFuture<'a, Result<bool, Diagnostic>> {
-        Box::pin(async move {
-            let Some(scan) = self.scan(snapshot.clone()).await? else { return Ok(false) };
-            scan.warn();
+    #[boxed]
+    pub(crate) async fn adopt(&self, snapshot: &mut CatalogSnapshot) -> Result<bool, Diagnostic> {
+        let Some(scan) = self.scan(snapshot.clone()).await? else { return Ok(false) };
+        scan.warn();
 
-            let Some(AdoptedProvider { address, packages, .. }) = scan.summary() else {
-                return Ok(false);
-            };
+        let Some(AdoptedProvider { address, packages, .. }) = scan.summary() else {
+            return Ok(false);
+        };
 
-            *snapshot = scan.snapshot.clone();
-            let failures = self.write_adopted(&scan, snapshot, &SilentReporter, DEFAULT_JOBS).await;
-            if let Some(error) = failures.into_iter().next() {
-                return Err(error);
-            }
+        *snapshot = scan.snapshot.clone();
+        let failures = self.write_adopted(&scan, snapshot, &SilentReporter, DEFAULT_JOBS).await;
+        if let Some(error) = failures.into_iter().next() {
+            return Err(error);
+        }
 
-            self.repair_hashes(snapshot).await?;
+        self.repair_hashes(snapshot).await?;
 
-            let packages = pluralize(packages, "provider package");
-            notice!("adopted {packages} of `{address}` that another program has added");
-            Ok(true)
-        })
+        let packages = pluralize(packages, "provider package");
+        notice!("adopted {packages} of `{address}` that another program has added");
+        Ok(true)
     }
 
     async fn rewrite_index(
