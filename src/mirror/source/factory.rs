@@ -6,9 +6,7 @@ use std::sync::Arc;
 
 use provender_foundation::diagnostic::UserDisplay;
 use provender_foundation::fs::file_names;
-use provender_packages::context::{
-    MirrorAccess, MirrorLocation, MirrorSourceFactory, PackageSources, Sources,
-};
+use provender_packages::context::{MirrorLocation, MirrorSourceFactory, PackageSources, Sources};
 use provender_packages::provider::{
     AcceptedLayouts, FilesystemMirrorSource, HashTrust, OfflineSource, PackageSource,
 };
@@ -37,7 +35,7 @@ impl MirrorSourceFactory for OpenMirrors {
         };
         let others: Box<dyn PackageSource> = match location {
             MirrorLocation::Dir(dir) => return local_mirror(sources, reader, dir, layouts),
-            MirrorLocation::Bucket(_) => Box::new(self.listed_archives(sources, &reader, location)),
+            MirrorLocation::Bucket(_) => Box::new(ListedArchives::new(Arc::clone(&reader))),
             MirrorLocation::Oci(registry) => sources.oci_mirror(registry.template()),
             MirrorLocation::Http(url) => sources.network_mirror(url.clone(), HashTrust::Matching),
         };
@@ -68,22 +66,6 @@ impl MirrorSourceFactory for OpenMirrors {
 }
 
 impl OpenMirrors {
-    fn listed_archives(
-        &self,
-        sources: &PackageSources,
-        reader: &Arc<MirrorReader>,
-        location: &MirrorLocation,
-    ) -> ListedArchives {
-        let location = location.clone();
-        let mirrors = self.clone();
-        let remote = sources.remote.clone();
-        let http = sources.http.clone();
-
-        ListedArchives::new(Arc::clone(reader), async move {
-            mirrors.open(&location, MirrorAccess::Read, &remote, &http).await
-        })
-    }
-
     /// Reads the catalogs of the mirror at `location`, each once.
     pub(crate) fn reader(
         &self,

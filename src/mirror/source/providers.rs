@@ -7,7 +7,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use futures_util::future::{BoxFuture, FutureExt, Shared};
 use jiff::Timestamp;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
@@ -361,17 +360,12 @@ type Archives = BTreeMap<(Version, Platform), PackageFile>;
 #[derive(Debug)]
 pub(crate) struct ListedArchives {
     reader: Arc<MirrorReader>,
-    bucket: Shared<BoxFuture<'static, Result<Mirror, Diagnostic>>>,
     archives: SingleFlightCache<ProviderAddr, Archives>,
 }
 
 impl ListedArchives {
-    /// `open` opens the mirror of `reader` for listing, when that is first needed.
-    pub(crate) fn new(
-        reader: Arc<MirrorReader>,
-        open: impl Future<Output = Result<Mirror, Diagnostic>> + Send + 'static,
-    ) -> Self {
-        Self { reader, bucket: open.boxed().shared(), archives: SingleFlightCache::default() }
+    pub(crate) fn new(reader: Arc<MirrorReader>) -> Self {
+        Self { reader, archives: SingleFlightCache::default() }
     }
 
     async fn archives(&self, addr: &ProviderAddr) -> Result<Arc<Archives>, SourceError> {
@@ -379,7 +373,8 @@ impl ListedArchives {
     }
 
     async fn list(&self, addr: &ProviderAddr) -> Result<Archives, SourceError> {
-        let mirror = self.bucket.clone().await?;
+        let bucket = self.reader.mirror().await?;
+        let Some(mirror) = bucket.storage.map(Mirror::new) else { return Ok(Archives::new()) };
         let dir = CatalogId::Provider(addr.clone()).package_dir();
 
         let mut archives = Archives::new();

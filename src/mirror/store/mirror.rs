@@ -45,7 +45,7 @@ const WRITER_TIMEOUT: Duration = Duration::from_secs(2);
 #[derive(Debug, Clone)]
 pub struct Mirror {
     backend: Arc<dyn MirrorWrite>,
-    read_only: ReadOnlyMirror,
+    pub(super) read_only: ReadOnlyMirror,
     /// The size limit of a pull-through server; `None` for other writers. See [`Self::for_pull`].
     quota: Option<Arc<dyn Quota>>,
     pub(super) uploads: Arc<OwnUploads>,
@@ -112,10 +112,6 @@ impl Mirror {
     /// The storage. Writing to it directly does not update catalogs or index files.
     pub fn backend(&self) -> &dyn MirrorWrite {
         &*self.backend
-    }
-
-    pub(crate) fn into_read_only(self) -> ReadOnlyMirror {
-        self.read_only
     }
 
     /// Reads a catalog that the caller will change. Fails before any package is stored or deleted

@@ -106,10 +106,7 @@ impl OpenMirrors {
         credentials: &Arc<Credentials>,
     ) -> Result<ReadOnlyMirror, Diagnostic> {
         let MirrorLocation::Http(url) = location else {
-            return Ok(self
-                .open(location, MirrorAccess::Read, remote, http)
-                .await?
-                .into_read_only());
+            return Ok(self.open(location, MirrorAccess::Read, remote, http).await?.read_only);
         };
 
         let key = (remote.tool, location.clone());

@@ -30,7 +30,7 @@ pub struct ReadOnlyMirror {
     /// The same backend, if it is a web server.
     pub(super) server: Option<Arc<HttpBackend>>,
     /// The same backend, unless it is a web server, which cannot be listed.
-    storage: Option<Arc<dyn MirrorWrite>>,
+    pub(crate) storage: Option<Arc<dyn MirrorWrite>>,
     pub(crate) rules: Arc<RulesCache>,
 }
 
