@@ -4,7 +4,7 @@
 use futures_util::{StreamExt as _, stream};
 
 use provender_configuration::clear_parse_cache;
-use provender_foundation::diagnostic::{Classify, Diagnostic};
+use provender_foundation::diagnostic::{Classify, Diagnostic, Location};
 use provender_foundation::task::{contain_panic, run_blocking};
 use provender_foundation::version::{LatestVersions, ModuleVersion};
 use provender_packages::module::{
@@ -16,7 +16,7 @@ use provender_packages::report::{Action, ModuleOutcome, is_broken_release};
 use provender_project::{LoadedPackage, PackageLoader};
 
 use crate::modules::ModuleMirrorRequirement;
-use crate::modules::packages::{CallLabels, call_label};
+use crate::modules::packages::CallLabels;
 use crate::modules::run::{MirrorRoute, ModuleMirrorRun};
 use crate::modules::tree::MirroredModuleTree;
 use crate::{CatalogId, EntryId, OmissionReason, Overwrite, PackageName};
@@ -220,7 +220,11 @@ impl NamedModuleWalk<'_, '_> {
     }
 
     fn fail(&mut self, job: &ModuleJob, source: ModuleInstallError) {
-        let label = call_label(job, &self.trees, self.run.access.scratch());
+        let tree = &self.trees[job.tree_index];
+        let file = self.run.access.scratch().display_path(&job.call.location.file);
+        let position = Location::new(file, job.call.location.line).to_string();
+        let label = tree.label(&job.call, job.version.as_ref(), &position);
+
         let verb = match self.run.access {
             MirrorRoute::Storage(..) => "mirror",
             MirrorRoute::Client(_) => "verify",
@@ -228,15 +232,14 @@ impl NamedModuleWalk<'_, '_> {
         let is_too_new = source.is_too_new();
         let error = Diagnostic::from(source).context(format!("cannot {verb} {label}"));
 
-        let tree = &self.trees[job.tree_index];
         let is_broken =
             if tree.is_optional { error.is_permanent() } else { is_broken_release(&error) };
         let hint = if is_broken && !is_too_new { tree.deny_hint() } else { None };
 
-        let failed = (self.outcome(job, Action::Failed), job.call.clone(), job.version.clone());
+        let outcome = self.outcome(job, Action::Failed);
+        let failed = (outcome.clone(), job.call.clone(), job.version.clone());
         self.run.results.failed_calls.push(failed);
 
-        let outcome = self.outcome(job, Action::Failed);
         self.run.results.outcomes.push(outcome.failed(error.with_hints(hint)));
         self.trees[job.tree_index].walk.skip_call(&job.call.key);
     }
@@ -247,12 +250,9 @@ impl CallLabels for Vec<MirroredModuleTree> {
         self[job.tree_index].display_key(&job.call.key)
     }
 
-    fn label(&self, job: &ModuleJob, position: &str) -> String {
-        self[job.tree_index].label(&job.call, job.version.as_ref(), position)
-    }
-
     fn required_by(&self, job: &ModuleJob) -> Option<&String> {
-        self[job.tree_index].required_by.as_ref()
+        let module = &self[job.tree_index].module;
+        module.required_by.as_ref().or(module.listed_in.as_ref())
     }
 }
 

@@ -6,12 +6,10 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 
 use provender_foundation::address::Getter;
-use provender_foundation::diagnostic::Location;
 use provender_foundation::hash::{CommitId, PackageIdentity};
 use provender_foundation::task::contain_panic;
 use provender_packages::module::{
     FetchedModulePackage, ModuleInstallError, ModuleJob, ModulePackage, ResolvedModuleJob,
-    ScratchDir,
 };
 use provender_packages::report::{Action, ModuleOutcome, Reporter};
 use provender_project::LoadedPackage;
@@ -24,9 +22,6 @@ use crate::{CatalogId, EntryId};
 pub(super) trait CallLabels {
     /// The key of a call in reports.
     fn key(&self, job: &ModuleJob) -> String;
-
-    /// The name of a call in messages. `position` is its file and line.
-    fn label(&self, job: &ModuleJob, position: &str) -> String;
 
     /// The root module that needs a call.
     fn required_by(&self, job: &ModuleJob) -> Option<&String>;
@@ -222,13 +217,6 @@ impl<'r> ModulePackages<'r> {
         let subdir = call.subdir.with_prefix(&stored.prefix);
         Some(FetchedModulePackage { downloaded: stored.files.clone(), subdir })
     }
-}
-
-/// The name of a call in messages.
-pub(super) fn call_label(job: &ModuleJob, trees: &dyn CallLabels, scratch: &ScratchDir) -> String {
-    let location = &job.call.location;
-    let file = scratch.display_path(&location.file);
-    trees.label(job, &Location::new(file, location.line).to_string())
 }
 
 /// The commit that a call of a repository is locked at.

@@ -51,7 +51,7 @@ pub(crate) struct MirroredModules {
 
 /// Adds modules, and everything that they call, to a mirror. A dry run only reads the mirror.
 pub(crate) struct ModuleMirrorRun<'r> {
-    pub(super) origins: &'r ModuleResolver,
+    pub(crate) origins: &'r ModuleResolver,
     pub(super) options: &'r ModuleOptions,
     pub(super) access: MirrorRoute<'r>,
     pub(super) results: MirroredModules,
@@ -107,10 +107,6 @@ impl<'r> ModuleMirrorRun<'r> {
     ) -> Self {
         let access = MirrorRoute::Client(loader);
         Self { origins: loader.resolver(), options, access, results: MirroredModules::default() }
-    }
-
-    pub(crate) fn resolver(&self) -> &ModuleResolver {
-        self.origins
     }
 
     /// Finds the required packages of `roots`, and stores the modules among them. Catalogs record
@@ -242,12 +238,6 @@ impl PackageLoader for MirroringPackageLoader<'_, '_> {
 impl CallLabels for MirroringPackageLoader<'_, '_> {
     fn key(&self, job: &ModuleJob) -> String {
         job.call.key.to_string()
-    }
-
-    fn label(&self, job: &ModuleJob, position: &str) -> String {
-        let source = job.call.source.redacted();
-        let version = job.version.as_ref().map(|version| format!(" {version}")).unwrap_or_default();
-        format!("module `{}` from `{source}`{version} ({position})", job.call.key)
     }
 
     fn required_by(&self, job: &ModuleJob) -> Option<&String> {

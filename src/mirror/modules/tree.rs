@@ -22,17 +22,11 @@ const SUBMODULES: &str = "modules";
 /// A version of a module, with the modules in its package that callers can use directly.
 pub(super) struct MirroredModuleTree {
     pub(super) walk: ModuleWalk,
-    addr: ModuleAddr,
+    pub(super) module: ModuleMirrorRequirement,
     version: ModuleVersion,
-    specified_by: SpecifiedBy,
-    is_matched: bool,
-    /// How many versions to mirror of each provider that the modules require.
-    provider_limit: VersionLimit,
     /// The first modules in the tree, by their keys in the walk: the module itself, then the others
     /// in its package.
     seeds: BTreeMap<CallKey, RegistryModule>,
-    /// The root module that needs the tree.
-    pub(super) required_by: Option<String>,
     /// Whether this is an extra version: not the newest one requested, or in addition to the one
     /// that a root module selects. If it fails, the hint shows how to deny it.
     pub(super) is_optional: bool,
@@ -44,23 +38,10 @@ impl MirroredModuleTree {
         version: ModuleVersion,
         tool: Tool,
     ) -> Self {
-        // A version limit extends to providers only for the modules of a root module, not for a
-        // module that was requested by address.
-        let provider_limit =
-            if module.required_by.is_some() { module.limit } else { VersionLimit::Default };
+        let walk = ModuleWalk::without_root(tool);
+        let module = module.clone();
 
-        let mut tree = Self {
-            walk: ModuleWalk::without_root(tool),
-            addr: module.request.addr.clone(),
-            version,
-            specified_by: module.specified_by,
-            is_matched: module.is_matched,
-            provider_limit,
-            seeds: BTreeMap::new(),
-            required_by: module.required_by.clone().or(module.listed_in.clone()),
-            is_optional: false,
-        };
-
+        let mut tree = Self { walk, module, version, seeds: BTreeMap::new(), is_optional: false };
         tree.seed("");
         tree
     }
@@ -68,16 +49,18 @@ impl MirroredModuleTree {
     /// A hint that shows how to deny this version; `None` unless it is optional or comes from a
     /// pattern.
     pub(super) fn deny_hint(&self) -> Option<String> {
-        (self.is_optional || self.is_matched).then(|| deny_hint(&self.addr, &self.version))
+        let addr = &self.module.request.addr;
+        (self.is_optional || self.module.is_matched).then(|| deny_hint(addr, &self.version))
     }
 
     /// Adds a synthetic call of `addr//subdir` to the walk, and returns its key.
     fn seed(&mut self, subdir: &str) -> CallKey {
-        let module = RegistryModule { addr: self.addr.clone(), subdir: subdir.to_owned() };
+        let addr = self.module.request.addr.clone();
+        let module = RegistryModule { addr, subdir: subdir.to_owned() };
         let source = ModuleSource::Registry(module.clone());
 
         let mut call = UnresolvedCall::from_command_line(self.seeds.len(), source, None);
-        if self.specified_by == SpecifiedBy::ThirdParty {
+        if self.module.specified_by == SpecifiedBy::ThirdParty {
             call.origin = SourceAuthor::ThirdParty;
         }
         let key = call.key.clone();
@@ -89,7 +72,7 @@ impl MirroredModuleTree {
 
     /// The module that the tree starts from, if `key` is its key.
     fn start_of(&self, key: &str) -> Option<(&ModuleAddr, &ModuleVersion)> {
-        (key == CallKey::numbered(0).as_str()).then_some((&self.addr, &self.version))
+        (key == CallKey::numbered(0).as_str()).then_some((&self.module.request.addr, &self.version))
     }
 
     /// The key for reports, which starts with the address of the tree's first module.
@@ -220,17 +203,23 @@ impl MirroredModuleTree {
         self.walk.failures.into_iter().map(Diagnostic::from).for_each(fail);
 
         let kind = match hint {
-            Some(hint) if self.is_matched => RequirementKind::ForMatchedModule { hint },
+            Some(hint) if self.module.is_matched => RequirementKind::ForMatchedModule { hint },
             Some(hint) => RequirementKind::ForExtraModule { hint },
             None => RequirementKind::IfUsable,
         };
+
+        // A version limit extends to providers only for the modules of a root module, not for a
+        // module that was requested by address.
+        let module = &self.module;
+        let limit = if module.required_by.is_some() { module.limit } else { VersionLimit::Default };
+
         let requirement = |(addr, constraints)| ProviderRequirement {
             addr,
             constraints,
-            choice: self.provider_limit.choice(),
+            choice: limit.choice(),
             previous: None,
             locked: Vec::new(),
-            by: Some(format!("{} {}", self.addr, self.version)),
+            by: Some(format!("{} {}", module.request.addr, self.version)),
             host_by: SpecifiedBy::ThirdParty,
             kind: kind.clone(),
         };

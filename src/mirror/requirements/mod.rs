@@ -120,7 +120,7 @@ impl<'g> MirrorRequirements<'g> {
             requirements.unresolved.extend(added.err().map(RequirementsGap::UnreadableInput));
         }
 
-        trust_named_hosts(run.resolver(), &requirements.providers, &modules);
+        trust_named_hosts(run.origins, &requirements.providers, &modules);
         let names = group.roots.iter().map(|root| group.checkouts.recorded_name(&root.module.dir));
         let names: Vec<_> = names.collect();
         let all_required = if options.providers_only {
@@ -133,7 +133,7 @@ impl<'g> MirrorRequirements<'g> {
             requirements.add_root(&group.context, root, by, required_packages, options);
         }
 
-        trust_named_hosts(run.resolver(), &requirements.providers, &modules);
+        trust_named_hosts(run.origins, &requirements.providers, &modules);
         run.store_named_modules(&modules).await;
 
         requirements.modules = run.write_last_catalogs().await;
