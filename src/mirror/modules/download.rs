@@ -63,7 +63,8 @@ impl ModuleStager<'_> {
         );
         let (files, prefix) = fetched?;
 
-        let (file, mut package) = self.pack(&files, &format!("module `{addr}` {version}")).await?;
+        let file = self.pack(&files, &format!("module `{addr}` {version}")).await?;
+        let mut package = describe(&file, &files.identity);
         package.subdir = (!prefix.is_root()).then(|| prefix.to_string());
         let contents = EntryContents::Module(ModuleRelease {
             version: version.normalized(),
@@ -82,10 +83,8 @@ impl ModuleStager<'_> {
         let has_bytes = module.module.getter() != Getter::Oci
             && archive_format(&module.module, self.origins.tool()).is_some();
 
-        let (files, (file, package), skipped) = if has_bytes && self.origins.mirror.is_none() {
-            let (files, file, skipped) = self.fetch_archive(module).await?;
-            let package = describe(&file, &files.identity);
-            (files, (file, package), skipped)
+        let (files, file, skipped) = if has_bytes && self.origins.mirror.is_none() {
+            self.fetch_archive(module).await?
         } else {
             let origin = ModulePackageSource::Source(module.clone());
             let fetched = self.origins.fetch(&origin, self.locked.as_ref(), self.dir).await?;
@@ -94,6 +93,7 @@ impl ModuleStager<'_> {
             (files, packed, SkippedEntries::default())
         };
 
+        let package = describe(&file, &files.identity);
         let contents = EntryContents::Archive(Archive { source, package });
         Ok(StagedModule { file, contents, files, prefix: PackageSubdir::root(), skipped })
     }
@@ -113,18 +113,12 @@ impl ModuleStager<'_> {
         let file = StagedFile::copy(self.mirror, self.catalog, archive.path()).await?;
         archive.discard();
 
-        let files = UnverifiedModule::new(
-            PackageIdentity::Archive(digest),
-            self.dir.unchecked().to_owned(),
-        );
+        let identity = PackageIdentity::Archive(digest);
+        let files = UnverifiedModule::new(identity, self.dir.unchecked().to_owned());
         Ok((files, file, skipped))
     }
 
-    async fn pack(
-        &self,
-        files: &UnverifiedModule,
-        label: &str,
-    ) -> Result<(StagedFile, ModulePackage), Diagnostic> {
+    async fn pack(&self, files: &UnverifiedModule, label: &str) -> Result<StagedFile, Diagnostic> {
         let module = files.clone();
         let known = self.known.clone();
         let dir = self.dir.clone();
@@ -137,9 +131,7 @@ impl ModuleStager<'_> {
             );
         }
 
-        let file = StagedFile::copy(self.mirror, self.catalog, packed.file.path()).await?;
-        let package = describe(&file, &files.identity);
-        Ok((file, package))
+        Ok(StagedFile::copy(self.mirror, self.catalog, packed.file.path()).await?)
     }
 }
 
