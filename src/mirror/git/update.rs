@@ -28,7 +28,7 @@ use crate::{
     Catalog, CatalogId, CatalogSnapshot, EntryContents, EntryId, Mirror, Overwrite, today,
 };
 
-/// Adds repositories to a mirror.
+/// Adds one repository to a mirror.
 pub(crate) struct RepositoryWriter<'w> {
     pub(crate) git: &'w GitClient,
     pub(crate) mirror: &'w Mirror,
@@ -38,6 +38,10 @@ pub(crate) struct RepositoryWriter<'w> {
     /// Whether tags may move. If so, the origin is asked even about tags and commits.
     pub(crate) overwrite: Overwrite,
     pub(crate) mode: WriteMode,
+    /// The repository's catalog.
+    pub(crate) snapshot: CatalogSnapshot,
+    /// The copy of the repository, once one is made.
+    pub(crate) slot: &'w mut Option<RepositoryCopy>,
 }
 
 impl RepositoryWriter<'_> {
@@ -45,39 +49,35 @@ impl RepositoryWriter<'_> {
     /// `None` if a dry run would have to fetch it. If another commit is locked, the mirror
     /// does not change and the action is [`Action::Failed`].
     pub(crate) async fn store_commit(
-        &self,
+        &mut self,
         job: &CheckoutJob,
-        slot: &mut Option<RepositoryCopy>,
     ) -> Result<Option<(CommitId, Action)>, Diagnostic> {
         let source = &job.source;
         let locked = source.locked.as_ref().map(|locked| &locked.id);
-        let (id, name) = source_id(source)?;
-
-        self.rules.check_source(&source.url)?;
-        let mut snapshot = self.mirror.read_for_update(&id).await?;
-        check_denied(&snapshot.catalog, &EntryId::Source, self.rules)?;
+        let (_, name) = source_id(source)?;
+        check_denied(&self.snapshot.catalog, &EntryId::Source, self.rules)?;
 
         let mut action = Action::Kept;
-        if slot.is_none() && self.lacks_bundles(&snapshot).await? {
+        if self.slot.is_none() && self.lacks_bundles().await? {
             if self.mode == WriteMode::DryRun {
                 return Ok(None);
             }
-            rewrite_bundles(self.git, self.mirror, &mut snapshot, source).await?;
+            rewrite_bundles(self.git, self.mirror, &mut self.snapshot, source).await?;
             action = Action::Mirrored;
         }
 
         if !job.is_submodule() {
-            self.add_later_tags(source, &mut snapshot, slot).await?;
+            self.add_later_tags(source).await?;
         }
 
-        let stored = snapshot.catalog.repository().cloned();
+        let stored = self.snapshot.catalog.repository().cloned();
         let mut found = None;
         let mut is_checked = false;
         if let Some(stored) = &stored
-            && !self.has_moved_on(source, &snapshot.catalog, slot).await?
+            && !self.has_moved_on(source).await?
         {
-            let copy = RepositoryCopy::open_in(slot, self.git, self.mirror, &snapshot.catalog);
-            let copy = copy.await?;
+            let catalog = &self.snapshot.catalog;
+            let copy = RepositoryCopy::open_in(self.slot, self.git, self.mirror, catalog).await?;
             found = find_stored_commit(copy, source, stored).await?;
 
             // A tag that is about to move must not be refused for the release that it leaves.
@@ -85,25 +85,21 @@ impl RepositoryWriter<'_> {
                 && (self.overwrite == Overwrite::Replace
                     || locked.is_some_and(|locked| found.as_ref() != Some(locked)));
             if !job.is_submodule() && !may_move {
-                copy.check_tag(&snapshot.catalog, source, self.rules).await?;
+                self.check_tag(source).await?;
                 is_checked = true;
             }
         }
 
         if self.mode == WriteMode::DryRun {
-            if snapshot.catalog.is_unlisted(&EntryId::Source) {
+            if self.snapshot.catalog.is_unlisted(&EntryId::Source) {
                 action = Action::WouldFetch;
             }
 
             let (Some(commit), Some(stored)) = (found, stored) else { return Ok(None) };
             let is_current = self.is_final(source, &stored, &commit, locked)
-                || !self.has_changes(source, &snapshot.catalog, &stored, slot).await?;
-            if let Some(copy) = slot
-                && is_current
-                && !is_checked
-                && !job.is_submodule()
-            {
-                copy.check_tag(&snapshot.catalog, source, self.rules).await?;
+                || !self.has_changes(source, &stored).await?;
+            if is_current && !is_checked && !job.is_submodule() {
+                self.check_tag(source).await?;
             }
             return Ok(is_current.then_some((commit, action)));
         }
@@ -114,11 +110,10 @@ impl RepositoryWriter<'_> {
         {
             (commit, old.clone())
         } else {
-            let update = self.list_origin(source, &snapshot.catalog, &old, slot).await?;
+            let update = self.list_origin(source, &old).await?;
             // As in git, a submodule may have a commit that no branch or tag leads to.
             let unlisted = if job.is_submodule() { source.commit() } else { None };
-            let (commit, new) =
-                self.fetch(source, &snapshot.catalog, update, unlisted, slot).await?;
+            let (commit, new) = self.fetch(source, update, unlisted).await?;
             (commit.ok_or_else(|| no_such_ref_error(source))?, new)
         };
 
@@ -126,20 +121,23 @@ impl RepositoryWriter<'_> {
             return Ok(Some((commit, Action::Failed)));
         }
 
-        if new != old || snapshot.catalog.is_unlisted(&EntryId::Source) {
+        if new != old || self.snapshot.catalog.is_unlisted(&EntryId::Source) {
             action = Action::Mirrored;
         }
         is_checked &= new.refs == old.refs;
-        self.store_refs(&mut snapshot, source, &old, new, slot).await?;
+        self.store_refs(source, &old, new).await?;
 
         // Only now is it known which release a new commit or a new moving tag is.
-        if let Some(copy) = slot.as_ref()
-            && !is_checked
-            && !job.is_submodule()
-        {
-            copy.check_tag(&snapshot.catalog, source, self.rules).await?;
+        if !is_checked && !job.is_submodule() {
+            self.check_tag(source).await?;
         }
         Ok(Some((commit, action)))
+    }
+
+    /// Fails if the catalog denies the release that `source` names in the copy.
+    async fn check_tag(&self, source: &GitSource) -> Result<(), Diagnostic> {
+        let Some(copy) = self.slot.as_ref() else { return Ok(()) };
+        copy.check_tag(&self.snapshot.catalog, source, self.rules).await
     }
 
     /// Whether `source` names a moving tag that its origin has moved. Even if the mirror has no release
@@ -147,18 +145,14 @@ impl RepositoryWriter<'_> {
     ///
     /// Fails if the origin cannot be asked about a moving tag without a lock, as for a branch.
     #[boxed]
-    async fn has_moved_on(
-        &self,
-        source: &GitSource,
-        catalog: &Catalog,
-        slot: &mut Option<RepositoryCopy>,
-    ) -> Result<bool, Diagnostic> {
+    async fn has_moved_on(&mut self, source: &GitSource) -> Result<bool, Diagnostic> {
         let tag = source.git_ref();
         if tag.kind() != RefKind::MovingTag || !self.can_ask(source) {
             return Ok(false);
         }
 
-        let copy = RepositoryCopy::open_in(slot, self.git, self.mirror, catalog).await?;
+        let catalog = &self.snapshot.catalog;
+        let copy = RepositoryCopy::open_in(self.slot, self.git, self.mirror, catalog).await?;
         let stored = copy.repository.peeled_tags().await?;
         let locked = source.locked.as_ref().map(|locked| &locked.id);
         let commit = stored.tag_commit(tag.name()).filter(|commit| Some(commit) != locked);
@@ -172,21 +166,16 @@ impl RepositoryWriter<'_> {
             }
             origin => origin?,
         };
-        let moving = find_moving_tags(self.git, self.mirror, catalog, &origin, slot).await?;
+        let moving = find_moving_tags(self.git, self.mirror, catalog, &origin, self.slot).await?;
         let moving = without_held_back(moving, self.git, self.rules, source, &origin).await?;
         Ok(moving.contains_key(&format!("{TAG_PREFIX}{}", tag.name())))
     }
 
     /// Stores the tags that a stored commit or moving tag has gained, if a rule depends on them.
     #[boxed]
-    async fn add_later_tags(
-        &self,
-        source: &GitSource,
-        snapshot: &mut CatalogSnapshot,
-        slot: &mut Option<RepositoryCopy>,
-    ) -> Result<(), Diagnostic> {
-        if self.may_lack_denied_tag(source, &snapshot.catalog, slot).await?
-            && let Err(error) = Box::pin(self.add_new_refs(source, snapshot, slot)).await
+    async fn add_later_tags(&mut self, source: &GitSource) -> Result<(), Diagnostic> {
+        if self.may_lack_denied_tag(source).await?
+            && let Err(error) = Box::pin(self.add_new_refs(source)).await
         {
             let (_, name) = source_id(source)?;
             tracing::warn!("the mirror may lack a denied tag of `{name}`: {}", with_causes(&error));
@@ -197,19 +186,14 @@ impl RepositoryWriter<'_> {
     /// Stores the refs that the origin of a denied release has gained. One of them may replace it, or
     /// show the clients that a stored commit is that release.
     #[boxed]
-    pub(crate) async fn add_replacements(
-        &self,
-        source: &GitSource,
-        snapshot: &mut CatalogSnapshot,
-        slot: &mut Option<RepositoryCopy>,
-    ) -> Result<(), Diagnostic> {
-        let is_stored = snapshot.catalog.is_listed(&EntryId::Source);
+    pub(crate) async fn add_replacements(&mut self, source: &GitSource) -> Result<(), Diagnostic> {
+        let is_stored = self.snapshot.catalog.is_listed(&EntryId::Source);
         if self.mode == WriteMode::DryRun || !self.can_ask(source) || !is_stored {
             return Ok(());
         }
 
-        RepositoryCopy::open_in(slot, self.git, self.mirror, &snapshot.catalog).await?;
-        self.add_new_refs(source, snapshot, slot).await
+        RepositoryCopy::open_in(self.slot, self.git, self.mirror, &self.snapshot.catalog).await?;
+        self.add_new_refs(source).await
     }
 
     fn can_ask(&self, source: &GitSource) -> bool {
@@ -218,13 +202,9 @@ impl RepositoryWriter<'_> {
 
     /// Whether to ask the origin about a stored commit or moving tag: a rule depends on its release, and
     /// the publisher may have pushed the full tag only after it was mirrored.
-    async fn may_lack_denied_tag(
-        &self,
-        source: &GitSource,
-        catalog: &Catalog,
-        slot: &mut Option<RepositoryCopy>,
-    ) -> Result<bool, Diagnostic> {
+    async fn may_lack_denied_tag(&mut self, source: &GitSource) -> Result<bool, Diagnostic> {
         let reference = source.reference.as_deref().unwrap_or(HEAD);
+        let catalog = &self.snapshot.catalog;
         let can_ask = self.mode == WriteMode::Write && self.can_ask(source);
         if !can_ask || !source.git_ref().is_alias() || catalog.repository().is_none() {
             return Ok(false);
@@ -238,45 +218,38 @@ impl RepositoryWriter<'_> {
             return Ok(false);
         }
 
-        let copy = RepositoryCopy::open_in(slot, self.git, self.mirror, catalog).await?;
+        let copy = RepositoryCopy::open_in(self.slot, self.git, self.mirror, catalog).await?;
         let locked = source.locked.as_ref().map(|locked| &locked.id);
         let tags = tags_of_commit(&copy.repository.peeled_tags().await?, reference, locked, &[]);
         Ok(tags.iter().all(|tag| GitRef::parse(tag).is_alias()))
     }
 
     /// Stores the refs that the origin of `source` has gained. `slot` has the stored ones.
-    async fn add_new_refs(
-        &self,
-        source: &GitSource,
-        snapshot: &mut CatalogSnapshot,
-        slot: &mut Option<RepositoryCopy>,
-    ) -> Result<(), Diagnostic> {
+    async fn add_new_refs(&mut self, source: &GitSource) -> Result<(), Diagnostic> {
         // Without its ref, a tag that has moved does not stop the update of the others.
         let all = GitSource { reference: None, locked: None, ..source.clone() };
-        let old = snapshot.catalog.repository().cloned().unwrap_or_default();
+        let old = self.snapshot.catalog.repository().cloned().unwrap_or_default();
 
-        let update = self.list_origin(&all, &snapshot.catalog, &old, slot).await?;
+        let update = self.list_origin(&all, &old).await?;
         if update.new == old {
             return Ok(());
         }
 
-        let (_, new) = self.fetch(&all, &snapshot.catalog, update, None, slot).await?;
-        self.store_refs(snapshot, &all, &old, new, slot).await
+        let (_, new) = self.fetch(&all, update, None).await?;
+        self.store_refs(&all, &old, new).await
     }
 
     /// Stores a bundle with the objects that the `new` refs add, then writes the catalog.
     async fn store_refs(
-        &self,
-        snapshot: &mut CatalogSnapshot,
+        &mut self,
         source: &GitSource,
         old: &Repository,
         mut new: Repository,
-        slot: &mut Option<RepositoryCopy>,
     ) -> Result<(), Diagnostic> {
         if new != *old
-            && let Some(copy) = slot.as_mut()
+            && let Some(copy) = self.slot.as_mut()
         {
-            let id = &snapshot.catalog.id;
+            let id = &self.snapshot.catalog.id;
             new.bundles.extend(store_bundle(self.mirror, id, copy, old, &new).await?);
         }
 
@@ -285,14 +258,14 @@ impl RepositoryWriter<'_> {
         if new != *old {
             let contents = EntryContents::Repository(new);
             let merge = |catalog: &mut Catalog| catalog.merge(contents.clone(), self.overwrite);
-            self.mirror.update(snapshot, merge).await?;
+            self.mirror.update(&mut self.snapshot, merge).await?;
         }
 
         Ok(())
     }
 
-    async fn lacks_bundles(&self, snapshot: &CatalogSnapshot) -> Result<bool, Diagnostic> {
-        for file in snapshot.catalog.files().collect::<Vec<_>>() {
+    async fn lacks_bundles(&self) -> Result<bool, Diagnostic> {
+        for file in self.snapshot.catalog.files().collect::<Vec<_>>() {
             if self.mirror.locate(&file).await?.is_none() {
                 return Ok(true);
             }
@@ -325,15 +298,13 @@ impl RepositoryWriter<'_> {
 
     /// Whether the origin has refs that an update would store. `slot` has the `stored` ones.
     async fn has_changes(
-        &self,
+        &mut self,
         source: &GitSource,
-        catalog: &Catalog,
         stored: &Repository,
-        slot: &mut Option<RepositoryCopy>,
     ) -> Result<bool, GitError> {
-        let mut new = self.list_origin(source, catalog, stored, slot).await?.new;
-        if let (Some(copy), Overwrite::Refuse) = (slot, self.overwrite) {
-            copy.leave_out_hiding_refs(catalog, &mut new).await?;
+        let mut new = self.list_origin(source, stored).await?.new;
+        if let (Some(copy), Overwrite::Refuse) = (self.slot.as_ref(), self.overwrite) {
+            copy.leave_out_hiding_refs(&self.snapshot.catalog, &mut new).await?;
         }
 
         Ok(new != *stored)
@@ -341,11 +312,9 @@ impl RepositoryWriter<'_> {
 
     /// Asks the origin for its refs.
     async fn list_origin(
-        &self,
+        &mut self,
         source: &GitSource,
-        catalog: &Catalog,
         old: &Repository,
-        slot: &mut Option<RepositoryCopy>,
     ) -> Result<RefUpdate, GitError> {
         if !is_encrypted(&source.url) && old.urls.iter().any(|url| is_encrypted(url)) {
             let error = format!(
@@ -358,6 +327,8 @@ impl RepositoryWriter<'_> {
                 .into());
         }
 
+        let catalog = &self.snapshot.catalog;
+
         // Reuse a cached list of the origin's refs only if it changes nothing. It may be older than
         // the refs that another writer has stored since.
         let earlier = earlier_states(catalog);
@@ -366,7 +337,7 @@ impl RepositoryWriter<'_> {
         let is_known = |refs: &Refs| plan(refs, possible_moves(catalog, refs)).new == *old;
         let origin = self.git.list_refs_unless(source, is_known).await?;
 
-        let moving = find_moving_tags(self.git, self.mirror, catalog, &origin, slot).await?;
+        let moving = find_moving_tags(self.git, self.mirror, catalog, &origin, self.slot).await?;
         let moving = without_held_back(moving, self.git, self.rules, source, &origin).await?;
         let update = plan(&origin, moving);
         let requested = update.moved_tags.iter().find(|tag| source.may_refer_to_tag(tag));
@@ -384,13 +355,12 @@ impl RepositoryWriter<'_> {
     /// Fetches the new objects and the `unlisted` commit into the copy. Returns the commit of
     /// `source`, and the updated refs.
     async fn fetch(
-        &self,
+        &mut self,
         source: &GitSource,
-        catalog: &Catalog,
         RefUpdate { mut new, mut unnamed, .. }: RefUpdate,
         unlisted: Option<CommitId>,
-        slot: &mut Option<RepositoryCopy>,
     ) -> Result<(Option<CommitId>, Repository), GitError> {
+        let slot = &mut *self.slot;
         let copy = match slot {
             Some(copy) => copy,
             None => slot.insert(RepositoryCopy::empty(self.git, new.refs.values().next()).await?),
@@ -403,14 +373,14 @@ impl RepositoryWriter<'_> {
         }
 
         if self.overwrite == Overwrite::Refuse {
-            for hiding in copy.leave_out_hiding_refs(catalog, &mut new).await? {
+            for hiding in copy.leave_out_hiding_refs(&self.snapshot.catalog, &mut new).await? {
                 check_hiding_ref(&hiding, source, &new.source)?;
                 unnamed.insert(hiding.object);
             }
         }
 
         copy.set_refs(&new)?;
-        let commit = self.fetch_commit(copy, source).await?;
+        let commit = fetch_commit(self.git, copy, source).await?;
         unnamed.extend(commit.clone());
 
         for object in unnamed {
@@ -423,29 +393,29 @@ impl RepositoryWriter<'_> {
         copy.set_refs(&new)?;
         Ok((commit, new))
     }
+}
 
-    /// The commit of `source` in a copy that has all refs of the origin. Fetches a locked commit
-    /// that none of them leads to. If the origin has lost it, returns the tip of its branch.
-    async fn fetch_commit(
-        &self,
-        copy: &mut RepositoryCopy,
-        source: &GitSource,
-    ) -> Result<Option<CommitId>, GitError> {
-        let (tip, locked) = match copy.look_up(source).await? {
-            CommitLookup::Found(commit) => return Ok(Some(commit)),
-            CommitLookup::NoSuchRef => return Ok(None),
-            CommitLookup::MissingLocked { tip, locked } => (tip, locked),
-        };
+/// The commit of `source` in a copy that has all refs of the origin. Fetches a locked commit
+/// that none of them leads to. If the origin has lost it, returns the tip of its branch.
+async fn fetch_commit(
+    git: &GitClient,
+    copy: &mut RepositoryCopy,
+    source: &GitSource,
+) -> Result<Option<CommitId>, GitError> {
+    let (tip, locked) = match copy.look_up(source).await? {
+        CommitLookup::Found(commit) => return Ok(Some(commit)),
+        CommitLookup::NoSuchRef => return Ok(None),
+        CommitLookup::MissingLocked { tip, locked } => (tip, locked),
+    };
 
-        let objects = BTreeSet::from([locked.id]);
-        match self.git.fetch_objects(&mut copy.repository, source, &objects).await {
-            Ok(()) => Ok(copy.find_commit(source).await?.or(Some(tip))),
-            Err(error @ GitError::Failed { .. }) => {
-                tracing::info!("cannot fetch the locked commit by its id: {error}");
-                Ok(Some(tip))
-            }
-            Err(error) => Err(error),
+    let objects = BTreeSet::from([locked.id]);
+    match git.fetch_objects(&mut copy.repository, source, &objects).await {
+        Ok(()) => Ok(copy.find_commit(source).await?.or(Some(tip))),
+        Err(error @ GitError::Failed { .. }) => {
+            tracing::info!("cannot fetch the locked commit by its id: {error}");
+            Ok(Some(tip))
         }
+        Err(error) => Err(error),
     }
 }
 
@@ -517,29 +487,30 @@ pub async fn refresh_repository(
     source: &GitSource,
     origin: &Refs,
 ) -> Result<(), Diagnostic> {
-    let writer = RepositoryWriter {
+    let (id, name) = source_id(source)?;
+    let mut writer = RepositoryWriter {
         git,
         mirror,
         rules: &ReleaseRules::default(),
         overwrite: Overwrite::Refuse,
         mode: WriteMode::Write,
+        snapshot: mirror.read(&id).await?,
+        slot: &mut None,
     };
-    let (id, name) = source_id(source)?;
-    let mut snapshot = mirror.read(&id).await?;
-    if writer.lacks_bundles(&snapshot).await? {
-        Box::pin(rewrite_bundles(git, mirror, &mut snapshot, source)).await?;
+    if writer.lacks_bundles().await? {
+        Box::pin(rewrite_bundles(git, mirror, &mut writer.snapshot, source)).await?;
     }
 
-    let stored = snapshot.catalog.repository().cloned();
+    let stored = writer.snapshot.catalog.repository().cloned();
     let old = stored.unwrap_or_else(|| Repository { source: name, ..Repository::default() });
     // Drop a requested tag or branch from the source, so that a moved tag does not stop the update
     // of other refs.
     let all =
         GitSource { reference: source.commit().map(|commit| commit.to_string()), ..source.clone() };
-    let mut slot = None;
-    let moving = find_moving_tags(git, mirror, &snapshot.catalog, origin, &mut slot).await?;
+    let moving =
+        find_moving_tags(git, mirror, &writer.snapshot.catalog, origin, writer.slot).await?;
     let moving = without_held_back(moving, git, rules, source, origin).await?;
-    let earlier = earlier_states(&snapshot.catalog);
+    let earlier = earlier_states(&writer.snapshot.catalog);
     let update = RefUpdate::new(&old, &earlier, origin, moving, writer.overwrite);
 
     // The server reports the moved tags that the mirror still has.
@@ -554,12 +525,11 @@ pub async fn refresh_repository(
 
     if update.new != old || all.reference.is_some() {
         if !old.refs.is_empty() {
-            RepositoryCopy::open_in(&mut slot, git, mirror, &snapshot.catalog).await?;
+            RepositoryCopy::open_in(writer.slot, git, mirror, &writer.snapshot.catalog).await?;
         }
 
-        let (_, new) =
-            writer.fetch(&all, &snapshot.catalog, update, all.commit(), &mut slot).await?;
-        writer.store_refs(&mut snapshot, &all, &old, new, &mut slot).await?;
+        let (_, new) = writer.fetch(&all, update, all.commit()).await?;
+        writer.store_refs(&all, &old, new).await?;
     }
 
     let today = today();
@@ -567,7 +537,7 @@ pub async fn refresh_repository(
         catalog.request(&EntryId::Source, today, &BTreeSet::new());
         Ok(())
     };
-    mirror.update(&mut snapshot, request).await
+    mirror.update(&mut writer.snapshot, request).await
 }
 
 /// All spellings of a URL share one mirrored repository, so an unencrypted URL must not update a

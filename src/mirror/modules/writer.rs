@@ -26,7 +26,7 @@ use provender_protocols::http::SpecifiedBy;
 use provender_protocols::registry::SpecifiedModule;
 
 use crate::catalog::{archive_id, source_id};
-use crate::git::{RepositoryCopies, RepositoryWriter};
+use crate::git::{RepositoryCopies, RepositoryCopy, RepositoryWriter};
 use crate::modules::ModuleOptions;
 use crate::modules::download::{ModuleStager, StagedModule};
 use crate::modules::reader::unpack_package;
@@ -276,16 +276,15 @@ impl<'w> MirrorModuleWriter<'w> {
         }))
     }
 
-    fn repository_writer(&self) -> RepositoryWriter<'_> {
+    fn repository_writer<'s>(
+        &'s self,
+        snapshot: CatalogSnapshot,
+        slot: &'s mut Option<RepositoryCopy>,
+    ) -> RepositoryWriter<'s> {
         let ModuleOptions { overwrite, mode, .. } = *self.options;
-        let ModuleResolver { downloader, policy, .. } = self.origins;
-        RepositoryWriter {
-            git: &downloader.git,
-            rules: &policy.rules,
-            mirror: self.mirror,
-            overwrite,
-            mode,
-        }
+        let git = &self.origins.downloader.git;
+        let rules = &self.origins.policy.rules;
+        RepositoryWriter { git, rules, mirror: self.mirror, overwrite, mode, snapshot, slot }
     }
 
     /// Stores the tags that the origin of a denied `source` has gained, if the mirror has that
@@ -293,8 +292,8 @@ impl<'w> MirrorModuleWriter<'w> {
     pub(crate) async fn add_denied_tag(&self, source: &GitSource) -> Result<(), Diagnostic> {
         let (id, _) = source_id(source)?;
         let mut slot = self.copies.lock(&id).await;
-        let mut snapshot = self.mirror.read_for_update(&id).await?;
-        self.repository_writer().add_replacements(source, &mut snapshot, &mut slot).await
+        let snapshot = self.mirror.read_for_update(&id).await?;
+        self.repository_writer(snapshot, &mut slot).add_replacements(source).await
     }
 
     /// Stores a repository and its submodules, which the tools fetch with every clone.
@@ -304,7 +303,6 @@ impl<'w> MirrorModuleWriter<'w> {
         expected: &ExpectedModule,
     ) -> Result<Option<StoredPackage>, ModuleInstallError> {
         let downloader = &self.origins.downloader;
-        let writer = self.repository_writer();
 
         let dir = self.create_temp_dir().await?;
         let source = GitSource::from_module(module)?.with_locked(expected.commit().as_ref());
@@ -315,8 +313,12 @@ impl<'w> MirrorModuleWriter<'w> {
         while let Some(job) = checkout.next_job() {
             let (id, _) = source_id(&job.source)?;
             let mut slot = self.copies.lock(&id).await;
-            let added = writer.store_commit(&job, &mut slot).await;
-            let added = added.map_err(|error| job.name_submodule(error))?;
+            let store = async {
+                self.origins.policy.rules.check_source(&job.source.url)?;
+                let snapshot = self.mirror.read_for_update(&id).await?;
+                self.repository_writer(snapshot, &mut slot).store_commit(&job).await
+            };
+            let added = Box::pin(store).await.map_err(|error| job.name_submodule(error))?;
             let Some(((commit, change), copy)) = added.zip(slot.as_ref()) else { return Ok(None) };
 
             if !job.is_submodule() {
