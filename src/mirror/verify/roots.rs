@@ -10,7 +10,6 @@ use std::sync::Arc;
 
 use futures_util::{StreamExt, stream};
 
-use provender_configuration::UnresolvedCall;
 use provender_foundation::address::{
     ModuleSource, PackageId, PackagePattern, Platform, ProviderAddr,
 };
@@ -34,8 +33,8 @@ use crate::requirements::{
     MirrorRequirements, NameSource, NamedPackages, RequirementOptions, StoredNames, TargetGroup,
     TargetGroups,
 };
-use crate::source::{MirrorModules, MirrorReader};
-use crate::verify::unusable::{CandidateEntries, exact_version, note_unusable};
+use crate::source::MirrorModules;
+use crate::verify::unusable::{CandidateEntries, CandidateStatuses, exact_version};
 use crate::{Catalog, CatalogId, EntryId, MirrorTargets, OpenMirrors};
 
 const VERB: &str = "verify";
@@ -112,7 +111,8 @@ impl CheckedRequirements {
         let mut named = NamedPackages::new(group, options, NameSource::OwnMirror(&own)).await?;
         self.findings.extend(named.unmatched.iter().map(unmatched_pattern));
 
-        remove_unusable_modules(&mut named, &group.context, reader).await;
+        let statuses = &CandidateStatuses { context: &group.context, reader };
+        remove_unusable_modules(&mut named, statuses).await;
 
         // The run is a client of the mirror, so it stores nothing.
         let requirements =
@@ -123,13 +123,13 @@ impl CheckedRequirements {
             for (root, call) in &requirements.calls {
                 let version = call.version.as_ref();
                 let is_denied = call.package.error().is_some()
-                    && report_denied_call(&group.context, reader, &call.call, version).await;
+                    && statuses.report_denied_call(&call.call, version).await;
                 self.add_module(root, call, is_denied);
             }
         }
-        self.add_named_modules(requirements.modules, &group.context, reader).await;
+        self.add_named_modules(requirements.modules, statuses).await;
 
-        let stored = StoredProviderSelector { check, group, source: &clients.source, reader };
+        let stored = StoredProviderSelector { check, group, source: &clients.source, statuses };
         let selected = stored.select(&requirements.providers, self).await;
 
         self.direct.extend(requirements.direct);
@@ -139,7 +139,7 @@ impl CheckedRequirements {
         for id in selected {
             let catalog = CatalogId::Provider(id.addr.clone());
             let entry = EntryId::Provider(id.version.clone());
-            if CandidateEntries::Exact(catalog, entry).report_denial(&group.context, reader).await {
+            if statuses.report_denial(&CandidateEntries::Exact(catalog, entry)).await {
                 self.denied.insert(id.clone());
             }
 
@@ -152,12 +152,11 @@ impl CheckedRequirements {
     async fn add_named_modules(
         &mut self,
         modules: MirroredModules,
-        context: &RunContext<'_>,
-        reader: &MirrorReader,
+        statuses: &CandidateStatuses<'_>,
     ) {
         let mut denied = BTreeSet::new();
         for (outcome, call, version) in &modules.failed_calls {
-            if report_denied_call(context, reader, call, version.as_ref()).await {
+            if statuses.report_denied_call(call, version.as_ref()).await {
                 denied.insert(outcome.subject());
             }
         }
@@ -230,30 +229,14 @@ fn unmatched_pattern(pattern: &PackagePattern) -> Finding {
         .because("the mirror has no version that the block with this pattern selects")
 }
 
-async fn remove_unusable_modules(
-    named: &mut NamedPackages,
-    context: &RunContext<'_>,
-    reader: &MirrorReader,
-) {
+async fn remove_unusable_modules(named: &mut NamedPackages, statuses: &CandidateStatuses<'_>) {
     for module in std::mem::take(&mut named.modules) {
         let candidates =
             CandidateEntries::for_module(&module.request.addr, module.request.constraints.as_ref());
-        if candidates.are_unusable(context, reader).await {
-            note_unusable(context, &module.request.addr.to_string());
-        } else {
+        if !statuses.report_unusable(&candidates).await {
             named.modules.push(module);
         }
     }
-}
-
-async fn report_denied_call(
-    context: &RunContext<'_>,
-    reader: &MirrorReader,
-    call: &UnresolvedCall,
-    version: Option<&ModuleVersion>,
-) -> bool {
-    let Some(candidates) = CandidateEntries::for_call(call, version) else { return false };
-    candidates.report_denial(context, reader).await
 }
 
 fn called_version(module: &ResolvedCall) -> Option<ModuleVersion> {
@@ -274,7 +257,7 @@ struct StoredProviderSelector<'a> {
     check: &'a CoverageVerifier<'a>,
     group: &'a TargetGroup<'a>,
     source: &'a PolicySource,
-    reader: &'a MirrorReader,
+    statuses: &'a CandidateStatuses<'a>,
 }
 
 impl StoredProviderSelector<'_> {
@@ -321,8 +304,7 @@ impl StoredProviderSelector<'_> {
                 Ok(None) => {}
                 Err(error) if error.kind().is_unavailable() => {
                     let candidates = CandidateEntries::for_provider(addr, constraints);
-                    let needs_manual_fix =
-                        candidates.report_denial(&self.group.context, self.reader).await;
+                    let needs_manual_fix = self.statuses.report_denial(&candidates).await;
 
                     let missing =
                         Finding::new(FindingKind::Missing, FindingSubject::provider(addr));
@@ -346,12 +328,10 @@ impl StoredProviderSelector<'_> {
         required: &ProviderRequirement,
     ) -> Result<Option<Version>, Diagnostic> {
         let ProviderRequirement { addr, constraints, choice, previous, .. } = required;
-        let context = &self.group.context;
         let entries = CandidateEntries::for_provider(addr, constraints);
         if required.kind != RequirementKind::Required
-            && entries.are_unusable(context, self.reader).await
+            && self.statuses.report_unusable(&entries).await
         {
-            note_unusable(context, &addr.to_string());
             return Ok(None);
         }
 
@@ -430,7 +410,7 @@ impl StoredProviderSelector<'_> {
     /// the packages reports.
     async fn catalog(&self, addr: &ProviderAddr) -> Arc<Catalog> {
         let id = CatalogId::Provider(addr.clone());
-        self.reader.catalog(&id).await.unwrap_or_else(|error| {
+        self.statuses.reader.catalog(&id).await.unwrap_or_else(|error| {
             tracing::info!("{}", with_causes(&error));
             Arc::new(Catalog::new(id.clone()))
         })

@@ -34,6 +34,12 @@ pub(super) enum CandidateEntries<'a> {
     Modules(&'a ModuleAddr, Option<&'a ModuleConstraints>),
 }
 
+/// Judges candidates by the catalogs of a mirror, and by the rules of one target group.
+pub(super) struct CandidateStatuses<'a> {
+    pub(super) context: &'a RunContext<'a>,
+    pub(super) reader: &'a MirrorReader,
+}
+
 impl<'a> CandidateEntries<'a> {
     pub(super) fn for_provider(
         addr: &'a ProviderAddr,
@@ -57,10 +63,7 @@ impl<'a> CandidateEntries<'a> {
 
     /// The entries that could satisfy a module call; `None` for a source that mirrors do not store,
     /// such as a local path.
-    pub(super) fn for_call(
-        call: &'a UnresolvedCall,
-        selected: Option<&ModuleVersion>,
-    ) -> Option<Self> {
+    fn for_call(call: &'a UnresolvedCall, selected: Option<&ModuleVersion>) -> Option<Self> {
         match &call.source {
             ModuleSource::Local(_) => None,
             ModuleSource::Registry(source) => Some(match selected {
@@ -79,56 +82,6 @@ impl<'a> CandidateEntries<'a> {
 
     fn module_version(addr: &ModuleAddr, version: &ModuleVersion) -> Self {
         Self::Exact(CatalogId::Module(addr.clone()), EntryId::Module(version.normalized()))
-    }
-
-    /// Whether each known candidate is denied, held back or deleted.
-    pub(super) async fn are_unusable(
-        &self,
-        context: &RunContext<'_>,
-        reader: &MirrorReader,
-    ) -> bool {
-        self.are_denied_or(context, reader, is_held_back_or_deleted).await
-    }
-
-    /// Whether every known candidate is denied, so that `--fix` cannot add any. If so, prints
-    /// advice for the user.
-    pub(super) async fn report_denial(
-        &self,
-        context: &RunContext<'_>,
-        reader: &MirrorReader,
-    ) -> bool {
-        if !self.are_denied_or(context, reader, |_, _| false).await {
-            return false;
-        }
-
-        context
-            .note("note: replace a denied package where it is required, or add an `allow` block");
-        if !matches!(self, Self::Exact(..)) {
-            context.note("note: `provender mirror` adds an allowed match if the registry has one");
-        }
-        true
-    }
-
-    async fn are_denied_or(
-        &self,
-        context: &RunContext<'_>,
-        reader: &MirrorReader,
-        may_be_omitted: fn(&Catalog, &EntryId) -> bool,
-    ) -> bool {
-        // An unreadable catalog is reported when the package is read.
-        let Ok(catalog) = reader.catalog(&self.catalog_id()).await else { return false };
-        let rules = &context.policy().rules;
-
-        let known = self.known_entries(&catalog);
-        if known.is_empty() {
-            return rules.denies_all_versions(|releases| match self {
-                Self::Exact(..) => false,
-                Self::Providers(addr, _) => releases.names_provider(addr),
-                Self::Modules(addr, _) => releases.names_module(addr),
-            });
-        }
-
-        known.iter().all(|id| is_denied(&catalog, id, rules) || may_be_omitted(&catalog, id))
     }
 
     fn catalog_id(&self) -> CatalogId {
@@ -158,6 +111,69 @@ impl<'a> CandidateEntries<'a> {
 
         let known = catalog.entries().chain(catalog.reserved_entries(ReservationState::Deleted));
         known.map(Entry::id).filter(is_match).collect()
+    }
+}
+
+impl CandidateStatuses<'_> {
+    /// Whether each known candidate is denied, held back or deleted. If so, tells the user that the
+    /// package is not checked.
+    pub(super) async fn report_unusable(&self, candidates: &CandidateEntries<'_>) -> bool {
+        if !self.are_denied_or(candidates, is_held_back_or_deleted).await {
+            return false;
+        }
+
+        let name = candidates.catalog_id().name();
+        self.context.note(&format!(
+            "note: skipped `{name}`, whose known matching versions are denied, held back or deleted"
+        ));
+        true
+    }
+
+    /// Whether every known candidate is denied, so that `--fix` cannot add any. If so, prints
+    /// advice for the user.
+    pub(super) async fn report_denial(&self, candidates: &CandidateEntries<'_>) -> bool {
+        if !self.are_denied_or(candidates, |_, _| false).await {
+            return false;
+        }
+
+        let context = self.context;
+        context
+            .note("note: replace a denied package where it is required, or add an `allow` block");
+        if !matches!(candidates, CandidateEntries::Exact(..)) {
+            context.note("note: `provender mirror` adds an allowed match if the registry has one");
+        }
+        true
+    }
+
+    /// [`Self::report_denial`] for a module call.
+    pub(super) async fn report_denied_call(
+        &self,
+        call: &UnresolvedCall,
+        version: Option<&ModuleVersion>,
+    ) -> bool {
+        let Some(candidates) = CandidateEntries::for_call(call, version) else { return false };
+        self.report_denial(&candidates).await
+    }
+
+    async fn are_denied_or(
+        &self,
+        candidates: &CandidateEntries<'_>,
+        may_be_omitted: fn(&Catalog, &EntryId) -> bool,
+    ) -> bool {
+        // An unreadable catalog is reported when the package is read.
+        let Ok(catalog) = self.reader.catalog(&candidates.catalog_id()).await else { return false };
+        let rules = &self.context.policy().rules;
+
+        let known = candidates.known_entries(&catalog);
+        if known.is_empty() {
+            return rules.denies_all_versions(|releases| match candidates {
+                CandidateEntries::Exact(..) => false,
+                CandidateEntries::Providers(addr, _) => releases.names_provider(addr),
+                CandidateEntries::Modules(addr, _) => releases.names_module(addr),
+            });
+        }
+
+        known.iter().all(|id| is_denied(&catalog, id, rules) || may_be_omitted(&catalog, id))
     }
 }
 
@@ -221,12 +237,4 @@ fn lacks_release(
     let has_version = subject.version.is_none() || subject.version_text() == release.version;
 
     *kind == FindingKind::Missing && has_address && has_version
-}
-
-/// Tells the user that a package is not checked, because all its matching versions are denied, held
-/// back or deleted.
-pub(super) fn note_unusable(context: &RunContext<'_>, name: &str) {
-    context.note(&format!(
-        "note: skipped `{name}`, whose known matching versions are denied, held back or deleted"
-    ));
 }
