@@ -4,6 +4,7 @@
 //! protocol, with relative URLs (facts/serving 1; facts/modules 6).
 
 use std::collections::BTreeMap;
+use std::fmt::Display;
 
 use jiff::Timestamp;
 use serde_json::json;
@@ -247,6 +248,11 @@ pub fn status_warnings(catalog: &Catalog) -> Vec<String> {
 /// The first few of `versions`, and the number of the others.
 pub fn join_versions(versions: impl IntoIterator<Item = impl ToString>) -> String {
     join_at_most(versions.into_iter().map(|version| version.to_string()), 10)
+}
+
+/// All `names` in backticks, separated by commas.
+pub(crate) fn join_quoted(names: impl IntoIterator<Item = impl Display>) -> String {
+    names.into_iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ")
 }
 
 pub(crate) fn join_at_most(mut names: impl Iterator<Item = String>, limit: usize) -> String {

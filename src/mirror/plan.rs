@@ -135,6 +135,11 @@ impl MirrorPlan {
         *self == Self::default()
     }
 
+    /// The packages that are missing or damaged.
+    pub(crate) fn broken(&self) -> impl Iterator<Item = &PackageFile> {
+        self.missing.iter().chain(self.damaged.iter().map(|(file, _)| file))
+    }
+
     /// Whether writing the index files would change nothing.
     pub(crate) fn is_index_current(&self) -> bool {
         self.moves.is_empty() && self.writes.is_empty() && self.deletes.is_empty()

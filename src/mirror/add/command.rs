@@ -380,9 +380,7 @@ fn report_omitted(
     for name in &requirements.direct {
         omitted.omit(PackageName::new(name), OmissionReason::Direct);
     }
-    for addr in &named.filtered {
-        omitted.omit(PackageName::new(addr), OmissionReason::Filtered);
-    }
+    omitted.omit_addresses(&named.filtered, OmissionReason::Filtered);
     if options.providers_only {
         for (_, ResolvedCall { call, version, .. }) in &requirements.calls {
             let version = version.as_ref().map(ToString::to_string);

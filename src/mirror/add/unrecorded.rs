@@ -11,6 +11,7 @@ use provender_packages::context::RunContext;
 use provender_packages::report::{PolicyDecision, PolicyOutcome};
 
 use crate::git::{local_git, retain_releases};
+use crate::index::join_quoted;
 use crate::policy::MirrorRules;
 use crate::requirements::TargetGroup;
 use crate::{Catalog, CatalogId, CatalogSnapshot, EntryId, Mirror};
@@ -109,17 +110,14 @@ impl UnrecordedRules {
 
     fn warn(&self, path: &Path, mirror: &Mirror) {
         let file = path.user_display();
-        let join = |names: &BTreeSet<String>| {
-            names.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ")
-        };
         let remedy = || record_rules_hint(path, mirror);
 
         if !self.still_served.is_empty() {
-            let names = join(&self.still_served);
+            let names = join_quoted(&self.still_served);
             warning!("denied by `{file}`, but still served: {names}").hint(remedy()).warn();
         }
         if !self.still_denied.is_empty() {
-            let names = join(&self.still_denied);
+            let names = join_quoted(&self.still_denied);
             warning!("allowed by `{file}`, but still denied by the mirror: {names}")
                 .hint(remedy())
                 .warn();

@@ -113,8 +113,7 @@ pub(super) fn extend_plan(
         plan.strays.retain(|path| !path.as_str().starts_with(&prefix));
 
         let exists = root.join(&copy.dir).exists_without_links();
-        let has_archive = !plan.missing.contains(&copy.archive)
-            && plan.damaged.iter().all(|(file, _)| *file != copy.archive);
+        let has_archive = plan.broken().all(|file| *file != copy.archive);
 
         if !copy.is_listed {
             plan.deletes.extend(exists.then_some(copy.dir));

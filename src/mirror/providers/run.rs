@@ -391,8 +391,7 @@ impl<'a> ProviderMirrorRun<'a> {
         ids: Vec<PackageId>,
         plan: &MirrorPlan,
     ) -> Vec<PackageJob> {
-        let broken = plan.missing.iter().chain(plan.damaged.iter().map(|(file, _)| file));
-        let broken: BTreeSet<PackageId> = broken.filter_map(PackageFile::package_id).collect();
+        let broken: BTreeSet<_> = plan.broken().filter_map(PackageFile::package_id).collect();
         let mut strays: BTreeSet<PackageId> =
             plan.strays.iter().filter_map(|path| archive_at(addr, path)).collect();
         strays.retain(|id| provider.catalog.package(id).is_none());

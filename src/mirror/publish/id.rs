@@ -68,9 +68,7 @@ impl FromStr for ReleaseId {
     fn from_str(text: &str) -> Result<Self, Diagnostic> {
         PackagePattern::reject(text)?;
 
-        let invalid = |problem: &str| {
-            ErrorKind::Usage.error(format!("`{text}` {problem}")).hint(ADDRESS_HINT)
-        };
+        let invalid = |problem| invalid_argument(text, problem);
 
         let (address, version) = text.split_once('@').ok_or_else(|| invalid("has no version"))?;
         let version = version.strip_prefix('v').unwrap_or(version);
@@ -100,9 +98,7 @@ pub(super) enum ReleaseAddress {
 impl ReleaseAddress {
     /// Parses an address with a host. Errors quote `argument`, which contains it.
     pub(super) fn parse(address: &str, argument: &str) -> Result<Self, Diagnostic> {
-        let invalid = |problem: &str| {
-            ErrorKind::Usage.error(format!("`{argument}` {problem}")).hint(ADDRESS_HINT)
-        };
+        let invalid = |problem| invalid_argument(argument, problem);
 
         // Without its host, a module would pass for a provider.
         let first = address.split('/').next().unwrap_or_default();
@@ -144,6 +140,10 @@ impl ReleaseAddress {
             Self::Provider(addr) => CatalogId::Provider(addr.clone()),
         }
     }
+}
+
+fn invalid_argument(argument: &str, problem: &str) -> Diagnostic {
+    ErrorKind::Usage.error(format!("`{argument}` {problem}")).hint(ADDRESS_HINT)
 }
 
 /// Fails if `host` is a public registry.

@@ -99,7 +99,9 @@ pub(super) fn check_provider(
 
     let mut packages = BTreeMap::new();
     for ((platform, listed), path) in listed.into_iter().zip(archives) {
-        packages.insert(platform, check_archive(addr, listed, path, &signer)?);
+        let id = PackageId { addr: addr.clone(), version: version.clone(), platform };
+        let package = check_archive(&id, listed, path, &signer)?;
+        packages.insert(id.platform, package);
     }
 
     let key = VerifiedKey::new(signer, manifest.key.clone());
@@ -165,7 +167,7 @@ fn verify_signature(manifest: &ProviderManifest) -> Result<Signer, Diagnostic> {
 }
 
 fn check_archive(
-    addr: &ProviderAddr,
+    id: &PackageId,
     ListedArchive { filename, sha256 }: ListedArchive,
     path: &Path,
     signer: &Signer,
@@ -178,20 +180,12 @@ fn check_archive(
         return Err(invalid(message).hint("build and sign the release again"));
     }
 
-    let contents =
-        inspect(path, addr.ty()).with_context(|| format!("`{name}` is not a provider package"))?;
+    let contents = inspect(path, id.addr.ty())
+        .with_context(|| format!("`{name}` is not a provider package"))?;
 
-    Ok(ProviderPackage {
-        filename,
-        foreign_name: None,
-        sha256,
-        size: path.metadata().map_err(DiskError::wrap("read", path))?.len(),
-        h1: contents.h1_zip,
-        h1_reported: false,
-        from_directory: false,
-        verdict: Verdict::Signed {
-            key_id: signer.key_id.clone(),
-            expired: signer.expired.is_some(),
-        },
-    })
+    let size = path.metadata().map_err(DiskError::wrap("read", path))?.len();
+    let verdict =
+        Verdict::Signed { key_id: signer.key_id.clone(), expired: signer.expired.is_some() };
+    let package = ProviderPackage::new(id, sha256, size, contents.h1_zip);
+    Ok(ProviderPackage { filename, verdict, ..package })
 }

@@ -132,9 +132,7 @@ impl StoredPackages {
         catalog: &Arc<Catalog>,
     ) -> Result<Self, Diagnostic> {
         let plan = mirror.backend().plan(catalog, &IndexScope::LISTS).await?;
-        let damaged = plan.damaged.iter().map(|(file, _)| file);
-        let absent: BTreeSet<_> =
-            plan.missing.iter().chain(damaged).map(|file| file.path.clone()).collect();
+        let absent: BTreeSet<_> = plan.broken().map(|file| file.path.clone()).collect();
 
         let mut stored = BTreeSet::new();
         for entry in catalog.entries() {

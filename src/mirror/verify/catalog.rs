@@ -380,8 +380,7 @@ impl CatalogVerifier<'_> {
 
 /// The packages to hash, at their current paths, largest first. Skips missing and damaged ones.
 fn files_to_read(catalog: &Catalog, plan: &MirrorPlan) -> Vec<PackageFile> {
-    let damaged = plan.damaged.iter().map(|(file, _)| file);
-    let skipped: BTreeSet<_> = plan.missing.iter().chain(damaged).map(|file| &file.path).collect();
+    let skipped: BTreeSet<_> = plan.broken().map(|file| &file.path).collect();
     let moved: BTreeSet<_> = plan.moves.iter().map(|file| &file.path).collect();
 
     let mut files: Vec<_> = catalog.files().collect();

@@ -38,6 +38,7 @@ use provender_project::{
 };
 use provender_protocols::signature::Verdict;
 
+use crate::index::join_quoted;
 use crate::trust::{TrustPolicy, verify_release};
 use crate::{Catalog, CatalogId, CatalogSnapshot, Mirror};
 
@@ -438,12 +439,9 @@ fn compare(
 /// Reports that a platform is not locked, instead of a mismatch. The locked hashes belong to the
 /// platforms `others`.
 fn never_locked(mismatch: Finding, others: &BTreeSet<Platform>) -> Finding {
-    let others: Vec<String> = others.iter().map(|platform| format!("`{platform}`")).collect();
+    let others = join_quoted(others);
     let finding = Finding { kind: FindingKind::Unlocked, ..mismatch };
-    finding.because(format!(
-        "the lock file only has the hashes of other platforms: {}",
-        others.join(", ")
-    ))
+    finding.because(format!("the lock file only has the hashes of other platforms: {others}"))
 }
 
 const OTHER_FORM_OF_ARCHIVE: &str = "the archive unpacks to the locked directory, but for an archive the tools compare the `h1` hash of \

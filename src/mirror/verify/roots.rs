@@ -28,6 +28,7 @@ use provender_project::{
 };
 
 use crate::catalog::ProviderRelease;
+use crate::index::join_quoted;
 use crate::modules::{MirroredModules, ModuleMirrorRun, ModuleOptions};
 use crate::requirements::{
     MirrorRequirements, NameSource, NamedPackages, RequirementOptions, StoredNames, TargetGroup,
@@ -364,7 +365,7 @@ impl StoredProviderSelector<'_> {
 
         let choice = targets.platforms(self.group, all, &platforms);
         if let PlatformChoice::Listed(platforms) = &choice {
-            let names = quote(platforms);
+            let names = join_quoted(platforms);
             context
                 .note(&format!("note: checking {names}; name other platforms with `--platform`"));
         }
@@ -392,7 +393,7 @@ impl StoredProviderSelector<'_> {
                 skipped.retain(Platform::has_go_names);
                 if !skipped.is_empty() {
                     let addr = addr.for_display(self.group.context.tool);
-                    notice!("`{addr}` {version} is not published for {}", quote(&skipped));
+                    notice!("`{addr}` {version} is not published for {}", join_quoted(&skipped));
                 }
                 Ok(listed - &skipped)
             }
@@ -415,8 +416,4 @@ impl StoredProviderSelector<'_> {
             Arc::new(Catalog::new(id.clone()))
         })
     }
-}
-
-fn quote(platforms: &BTreeSet<Platform>) -> String {
-    platforms.iter().map(|platform| format!("`{platform}`")).collect::<Vec<_>>().join(", ")
 }

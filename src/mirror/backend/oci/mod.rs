@@ -24,7 +24,7 @@ use async_trait::async_trait;
 use tokio::sync::Mutex;
 
 use provender_foundation::address::OciRepository;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::{ConfinedPath, TempFile};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::{SingleFlightCache, run_blocking};
@@ -178,9 +178,8 @@ impl MirrorRead for OciBackend {
         let repository = self.packages(&file.catalog).await?;
         let tag = package_tag(&file.catalog, &file.path);
         let Some((layer, _)) = repository.layer(&tag).await? else {
-            return Err(ErrorKind::NotFound
-                .error(format!("`{}:{tag}` does not exist", repository.name))
-                .hint("to restore it, run `provender mirror verify --mirror MIRROR --fix`"));
+            let hint = "to restore it, run `provender mirror verify --mirror MIRROR --fix`";
+            return Err(repository.missing_tag(&tag).hint(hint));
         };
 
         let download = self.scratch.new_download()?;
@@ -269,12 +268,8 @@ impl MirrorWrite for OciBackend {
     async fn quarantine(&self, id: &CatalogId, path: &MirrorPath) -> Result<String, Diagnostic> {
         let repository = self.packages(id).await?;
         let tag = package_tag(id, path);
-        let Some(manifest) = repository.manifest(&tag).await?.and_then(|pulled| pulled.manifest)
-        else {
-            return Err(
-                ErrorKind::NotFound.error(format!("`{}:{tag}` does not exist", repository.name))
-            );
-        };
+        let manifest = repository.manifest(&tag).await?.and_then(|pulled| pulled.manifest);
+        let manifest = manifest.ok_or_else(|| repository.missing_tag(&tag))?;
 
         let new_tag = format!("quarantine_{}", Sha256Digest::compute(&manifest.render()));
         repository.push(&OciManifest { tag: Some(new_tag.clone()), ..manifest }).await?;

@@ -209,6 +209,10 @@ impl Repository<'_> {
         ))
     }
 
+    pub(super) fn missing_tag(&self, tag: &str) -> Diagnostic {
+        ErrorKind::NotFound.error(format!("`{}:{tag}` does not exist", self.name))
+    }
+
     /// Deletes a tag, if it exists. If the registry does not do that, the tag gets an empty manifest.
     ///
     /// Fails if other clients may still get the tag's content. Also fails if a version's tag stays

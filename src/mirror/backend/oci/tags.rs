@@ -70,8 +70,7 @@ pub(super) fn version_tag(entry: &Entry) -> Option<String> {
 /// The tags of the listed versions. A registry refuses references to missing blobs, so the
 /// manifests leave out the packages that `plan` reports as missing or damaged.
 pub(super) fn version_tags(catalog: &Catalog, plan: &MirrorPlan) -> BTreeMap<String, ManifestTag> {
-    let damaged = plan.damaged.iter().map(|(file, _)| file);
-    let unusable: BTreeSet<_> = plan.missing.iter().chain(damaged).map(|file| &file.path).collect();
+    let unusable: BTreeSet<_> = plan.broken().map(|file| &file.path).collect();
 
     let render = |entry: &Entry, tag: String| {
         let mut files = entry.files(&catalog.id);
