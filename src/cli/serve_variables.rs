@@ -130,10 +130,8 @@ impl OptionEnvVar<'_> {
     fn arguments(&self, value: &str) -> Result<Vec<String>, Diagnostic> {
         let action = self.option.get_action();
         if self.option.get_value_parser().type_id() == TypeId::of::<RequiredClaim>() {
-            return RequiredClaim::split_list(value)
-                .iter()
-                .map(|item| self.argument(item))
-                .collect();
+            let claims = RequiredClaim::split_list(value);
+            return claims.iter().map(|claim| self.argument(claim)).collect();
         }
         if matches!(action, ArgAction::Append) {
             let items = value.split([',', '\n']).map(str::trim).filter(|item| !item.is_empty());

@@ -72,13 +72,8 @@ pub(crate) struct GlobalArgs {
     pub(super) json: bool,
 
     /// When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)
-    #[arg(
-        long,
-        value_name = "WHEN",
-        default_value = "auto",
-        global = true,
-        hide_short_help = true
-    )]
+    #[arg(long, value_name = "WHEN", default_value = "auto", global = true)]
+    #[arg(hide_short_help = true)]
     pub(crate) color: ColorChoice,
 
     /// Do not show progress bars

@@ -36,12 +36,7 @@ pub(crate) struct RootModuleArgs {
     /// is relative to `--chdir`. Modules in a skipped directory are still read if a root module
     /// calls them. The patterns add to `exclude` in the project file. `verify --registry` still
     /// checks the lock files that only the checkout's project file excludes.
-    #[arg(
-        long,
-        value_name = "GLOB",
-        value_delimiter = ',',
-        value_parser = DirPattern::parse
-    )]
+    #[arg(long, value_name = "GLOB", value_delimiter = ',', value_parser = DirPattern::parse)]
     pub(crate) exclude: Vec<DirPattern>,
 
     #[command(flatten)]

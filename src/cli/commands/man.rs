@@ -8,8 +8,7 @@ use clap_mangen::Man;
 use clap_mangen::roff::{Roff, bold, roman};
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs;
-use provender_foundation::fs::{ConfinedPath, Durability};
+use provender_foundation::fs::{self, ConfinedPath, Durability};
 
 use crate::manual::{Section, section, sections};
 use crate::output::stdout_error;
@@ -39,18 +38,14 @@ impl ManArgs {
     pub(crate) fn run(&self, session: &Session<'_>, cli: Command) -> Result<(), Diagnostic> {
         let pages = man_pages(cli).map_err(|error| stdout_error(&error))?;
 
-        match &self.dir {
-            Some(dir) => {
-                let dir = ConfinedPath::new(session.resolve_path(dir));
-                for page in &pages {
-                    fs::write_atomically(
-                        &dir.join(&page.name),
-                        page.text.as_bytes(),
-                        Durability::Unsynced,
-                    )?;
-                }
-            }
-            None => pages.iter().take(1).for_each(|page| session.printer.document(&page.text)),
+        let Some(dir) = &self.dir else {
+            session.printer.document(&pages[0].text);
+            return Ok(());
+        };
+
+        let dir = ConfinedPath::new(session.resolve_path(dir));
+        for ManPage { name, text } in &pages {
+            fs::write_atomically(&dir.join(name), text.as_bytes(), Durability::Unsynced)?;
         }
 
         Ok(())

@@ -222,20 +222,17 @@ impl Component {
     fn add_remote(&mut self, module: &RemoteModule, locked: &LockedModule) {
         let Ok(mut url) = Url::parse(module.url()) else { return };
 
-        match &locked.identity {
-            PackageIdentity::Commit(commit) if module.getter() == Getter::Git => {
-                let reference = url.query_pairs().find(|(key, _)| key == "ref");
-                self.version =
-                    Some(reference.map_or_else(|| commit.to_string(), |(_, value)| value.into()));
-                self.purl = git_purl(&url, commit, &locked.directory);
-                url.set_query(None);
-                self.add_location("vcs", &url);
-            }
-            PackageIdentity::Commit(_)
-            | PackageIdentity::Archive(_)
-            | PackageIdentity::Directory => {
-                self.add_location("distribution", &url);
-            }
+        if let Some(commit) = locked.identity.commit()
+            && module.getter() == Getter::Git
+        {
+            let reference = url.query_pairs().find(|(key, _)| key == "ref");
+            self.version =
+                Some(reference.map_or_else(|| commit.to_string(), |(_, value)| value.into()));
+            self.purl = git_purl(&url, commit, &locked.directory);
+            url.set_query(None);
+            self.add_location("vcs", &url);
+        } else {
+            self.add_location("distribution", &url);
         }
     }
 

@@ -430,11 +430,8 @@ impl Printer {
 
     /// A message that starts with a label. Only the label is coloured.
     fn labelled(&self, label: &str, colour: &str, text: &str) -> String {
-        self.message(&format!("{label} "), text).replacen(
-            label,
-            &paint(label, colour, self.options.colour),
-            1,
-        )
+        let painted = paint(label, colour, self.options.colour);
+        self.message(&format!("{label} "), text).replacen(label, &painted, 1)
     }
 
     /// A message for stderr, escaped, on as many lines as the terminal needs.

@@ -74,12 +74,9 @@ pub(super) fn fact_lines(errors: &[(&Diagnostic, Option<&str>)]) -> Vec<String> 
     let mut lines = Vec::new();
     for ((subject, predicate), group) in groups {
         let omitted = group.len().saturating_sub(limit);
-        let shown = group.into_values().take(limit);
-
-        lines
-            .extend(shown.map(|values| {
-                fact_line(ReasonDetail::new(subject, predicate), values, &all_roots)
-            }));
+        for values in group.into_values().take(limit) {
+            lines.push(fact_line(ReasonDetail::new(subject, predicate), values, &all_roots));
+        }
         lines.extend((omitted > 0).then(|| format!("and {omitted} more for {subject}")));
     }
     lines

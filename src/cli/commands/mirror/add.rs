@@ -159,18 +159,17 @@ impl AddArgs {
             return Ok(());
         }
 
-        match roots.iter().chain(lock_files).find(|path| !session.resolve_path(path).exists()) {
-            Some(path) => {
-                let error =
-                    ErrorKind::Local.error(format!("`{}` does not exist", path.user_display()));
-                Err(error.hint(if is_path(path) {
-                    "`--root` and `--lock` take several paths; name the mirror with `--to`"
-                } else {
-                    "write addresses before `--root` and `--lock`, or after `--`"
-                }))
-            }
-            None => Ok(()),
-        }
+        let mut paths = roots.iter().chain(lock_files);
+        let Some(path) = paths.find(|path| !session.resolve_path(path).exists()) else {
+            return Ok(());
+        };
+
+        let error = ErrorKind::Local.error(format!("`{}` does not exist", path.user_display()));
+        Err(error.hint(if is_path(path) {
+            "`--root` and `--lock` take several paths; name the mirror with `--to`"
+        } else {
+            "write addresses before `--root` and `--lock`, or after `--`"
+        }))
     }
 }
 

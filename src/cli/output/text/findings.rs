@@ -109,10 +109,8 @@ fn verification_line(verification: &VerifyReport) -> String {
         VerifiedAgainst::LockFile => Vec::new(),
     };
     let details: Vec<String> = size.into_iter().chain(verdicts).collect();
-    let details = match details.as_slice() {
-        [] => String::new(),
-        details => format!(" ({})", details.join(", ")),
-    };
+    let details =
+        if details.is_empty() { String::new() } else { format!(" ({})", details.join(", ")) };
 
     let mut parts = vec![format!("verified {}{details}", pluralize(verified, "provider package"))];
     let modules = module_count(&[summary], Action::Verified);

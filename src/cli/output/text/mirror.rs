@@ -78,12 +78,8 @@ impl Report for UpdateReport {
     }
 
     fn errors(&self) -> Vec<Diagnostic> {
-        self.summary
-            .errors()
-            .chain(self.omitted.errors())
-            .chain(&self.difference)
-            .cloned()
-            .collect()
+        let failures = self.summary.errors().chain(self.omitted.errors());
+        failures.chain(&self.difference).cloned().collect()
     }
 }
 
@@ -251,10 +247,8 @@ pub(crate) fn confirm_delete(
 
 /// Asks whether an export has the expected digest.
 pub(crate) fn confirm_digest(printer: &Printer, digest: Sha256Digest) -> BoxFuture<'static, bool> {
-    confirm(
-        printer,
-        format!("Did `mirror export` print sha256:{digest}? Enter `yes` to import it:"),
-    )
+    let question = format!("Did `mirror export` print sha256:{digest}? Enter `yes` to import it:");
+    confirm(printer, question)
 }
 
 /// Asks the user a yes-or-no question. The end of input counts as "no".
@@ -428,6 +422,6 @@ pub(super) fn verdict_cell(verdict: &Verdict) -> String {
     describe_verdict(verdict)
 }
 
-fn or_dash(value: Option<impl ToString>) -> String {
+pub(super) fn or_dash(value: Option<impl ToString>) -> String {
     value.map_or_else(|| "-".to_owned(), |value| value.to_string())
 }

@@ -12,6 +12,7 @@ use provender_upgrade::{HeldBackRelease, OutdatedReport, UpgradeBlocker, Upgrade
 use crate::output::abbreviation::{format_long_list, is_verbose};
 use crate::output::markdown::candidates_table;
 use crate::output::table::{Detail, Table};
+use crate::output::text::mirror::or_dash;
 use crate::output::{Printer, Report, format_list, format_roots};
 
 /// How many reasons are shown for one release without `-v`.
@@ -76,11 +77,7 @@ fn build_table(rows: &[&UpgradeCandidates], is_recursive: bool, detail: Detail) 
     let mut table = Table::new(&headers);
     for ((address, versions, newest), group) in group_rows(rows, detail) {
         let mut cells = vec![address];
-        for version in versions {
-            cells.push(
-                version.as_ref().map_or_else(|| "-".to_owned(), DependencyRelease::to_string),
-            );
-        }
+        cells.extend(versions.map(|version| or_dash(version.as_ref())));
         cells.push(newest);
 
         cells.extend(shows_calls.then(|| calls_cell(&group)));

@@ -109,10 +109,8 @@ impl SummaryFormat {
     /// The suffix that names or counts the root modules in which `action` happened, e.g. "in 3 root
     /// modules".
     fn roots_suffix(self, roots: &[(Option<&str>, &Summary)], action: Action) -> String {
-        let names = roots
-            .iter()
-            .filter(|(_, summary)| has_any(summary, action))
-            .filter_map(|(root, _)| *root);
+        let affected = roots.iter().filter(|(_, summary)| has_any(summary, action));
+        let names = affected.filter_map(|(root, _)| *root);
         let names: Vec<String> = names.map(|root| format!("`{root}`")).collect();
 
         let preposition = if action == Action::Installed { "into" } else { "in" };
@@ -232,10 +230,8 @@ fn policy_lines(summary: &Summary, omitted: &OmittedPackages) -> Lines {
 
     let mut groups: BTreeMap<_, Vec<String>> = BTreeMap::new();
     for decision in summary.policy.iter().filter(|outcome| !is_named(outcome)) {
-        groups
-            .entry((&decision.address, &decision.description))
-            .or_default()
-            .push(decision.version.clone());
+        let versions = groups.entry((&decision.address, &decision.description)).or_default();
+        versions.push(decision.version.clone());
     }
 
     let line = |((address, description), versions): (_, Vec<String>)| {

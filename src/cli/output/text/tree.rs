@@ -35,8 +35,7 @@ pub(super) fn tree_lines(trees: &[DependencyTree]) -> Lines {
     draw(trees.iter().map(|tree| {
         let groups = tree.dependencies.chunk_by(|a, b| a.required_by == b.required_by);
         let by_module = groups.map(|group| (group[0].required_by.as_str(), group)).collect();
-        let label = root_label(tree).to_owned();
-        Node { label, package: None, children: dependency_nodes(&by_module, "") }
+        Node::new(root_label(tree).to_owned(), dependency_nodes(&by_module, ""))
     }))
 }
 
@@ -49,8 +48,7 @@ fn dependency_nodes(by_module: &DependenciesByModule<'_>, key: &str) -> Vec<Node
         };
 
         let Some((key, name)) = &dependency.call else {
-            let label = format!("provider {package}{constraints}");
-            return Node { label, package: None, children: Vec::new() };
+            return Node::new(format!("provider {package}{constraints}"), Vec::new());
         };
 
         let unresolved = if dependency.is_unresolved { " (not read)" } else { "" };
