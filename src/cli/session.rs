@@ -53,8 +53,11 @@ impl<'e> Session<'e> {
         if args.format != Format::Json {
             shorten_paths_in(&working_dir);
         }
-        Abbreviations { search_dir: Some(options.dir()), tool: None, is_verbose: args.verbose > 0 }
-            .install();
+        *Abbreviations::edit() = Abbreviations {
+            search_dir: Some(options.dir()),
+            tool: None,
+            is_verbose: args.verbose > 0,
+        };
 
         let console = Arc::new(printer.clone());
         let context =
@@ -108,7 +111,7 @@ impl Console for Printer {
     }
 
     fn set_only_tool(&self, tool: Option<Tool>) {
-        Abbreviations::set_tool(tool);
+        Abbreviations::edit().tool = tool;
     }
 
     fn set_root_count(&self, count: usize) {

@@ -6,7 +6,7 @@
 
 use std::path::PathBuf;
 
-use parking_lot::RwLock;
+use parking_lot::{RwLock, RwLockWriteGuard};
 
 use provender_foundation::address::{Tool, short_source, split_query};
 use provender_packages::report::pluralize;
@@ -26,7 +26,6 @@ static CURRENT: RwLock<Abbreviations> =
     RwLock::new(Abbreviations { search_dir: None, tool: None, is_verbose: false });
 
 /// The settings that decide how addresses, paths and lists are shortened in text output.
-#[derive(Debug)]
 pub(crate) struct Abbreviations {
     /// The directory that the names of root modules are relative to.
     pub(crate) search_dir: Option<PathBuf>,
@@ -37,14 +36,9 @@ pub(crate) struct Abbreviations {
 }
 
 impl Abbreviations {
-    /// Applies these abbreviations to all further output.
-    pub(crate) fn install(self) {
-        *CURRENT.write() = self;
-    }
-
-    /// Changes the tool, once the tools of the root modules are known.
-    pub(crate) fn set_tool(tool: Option<Tool>) {
-        CURRENT.write().tool = tool;
+    /// The abbreviations of all further output. Nothing can be printed while the guard lives.
+    pub(crate) fn edit() -> RwLockWriteGuard<'static, Self> {
+        CURRENT.write()
     }
 }
 
