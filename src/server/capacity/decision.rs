@@ -40,37 +40,31 @@ pub(crate) struct InsufficientSpace {
     protected: BTreeMap<EvictionProtection, u64>,
 }
 
-/// The positions of the `candidates` to evict, least recently used first, so that `needed` more
-/// bytes fit within `limit`. Fails if evicting all unprotected candidates would not be enough.
-pub(super) fn select_evictions(
+/// The position of the next of the `candidates` to evict, which is the least recently used one. `None`
+/// once `needed` more bytes fit within `limit`. Fails if evicting all unprotected candidates would not
+/// be enough.
+pub(super) fn select_eviction(
     candidates: &[EvictionCandidate],
     limit: u64,
     needed: u64,
-) -> Result<Vec<usize>, InsufficientSpace> {
-    let mut total = needed;
+) -> Result<Option<usize>, InsufficientSpace> {
+    if needed + candidates.iter().map(|candidate| candidate.size).sum::<u64>() <= limit {
+        return Ok(None);
+    }
+
     let mut evictable = Vec::new();
     let mut protected = BTreeMap::<EvictionProtection, u64>::new();
     for (position, candidate) in candidates.iter().enumerate() {
-        total += candidate.size;
         match candidate.protection {
             Some(reason) => *protected.entry(reason).or_default() += candidate.size,
             None => evictable.push(position),
         }
     }
 
-    evictable.sort_by_key(|&position| candidates[position].used);
-
-    let mut selected = Vec::new();
-    for position in evictable {
-        if total <= limit {
-            break;
-        }
-
-        total -= candidates[position].size;
-        selected.push(position);
+    if needed + protected.values().sum::<u64>() > limit {
+        return Err(InsufficientSpace { limit, needed, protected });
     }
-
-    if total <= limit { Ok(selected) } else { Err(InsufficientSpace { limit, needed, protected }) }
+    Ok(evictable.into_iter().min_by_key(|&position| candidates[position].used))
 }
 
 impl EvictionProtection {
@@ -120,11 +114,8 @@ impl fmt::Display for InsufficientSpace {
             .iter()
             .map(|(reason, size)| format!("{} {}", format_bytes(*size), reason.description()))
             .collect();
-        write!(
-            f,
-            "the size limit of {limit} is reached, and these must stay: {}",
-            reasons.join(", ")
-        )
+        let reasons = reasons.join(", ");
+        write!(f, "the size limit of {limit} is reached, and these must stay: {reasons}")
     }
 }
 
@@ -153,17 +144,18 @@ mod tests {
     #[test]
     fn least_recently_used_entries_are_evicted_until_the_package_fits() {
         for (candidates, needed, expected) in [
-            (vec![], 10, Some(vec![])),
-            (vec![pulled(4, 2), pulled(4, 1)], 2, Some(vec![])),
-            (vec![pulled(4, 2), pulled(4, 1)], 3, Some(vec![1])),
-            (vec![pulled(4, 2), pulled(4, 1)], 7, Some(vec![1, 0])),
+            (vec![], 10, Some(None)),
+            (vec![pulled(4, 2), pulled(4, 1)], 2, Some(None)),
+            (vec![pulled(4, 2), pulled(4, 1)], 3, Some(Some(1))),
+            (vec![pulled(4, 2), pulled(4, 1)], 7, Some(Some(1))),
+            (vec![pulled(4, 2)], 7, Some(Some(0))),
             (vec![pulled(4, 2), pulled(4, 1)], 11, None),
-            (vec![pulled(8, 2), pulled(8, 1)], 0, Some(vec![1])),
-            (vec![protected(4, Added), pulled(4, 1)], 6, Some(vec![1])),
+            (vec![pulled(8, 2), pulled(8, 1)], 0, Some(Some(1))),
+            (vec![protected(4, Added), pulled(4, 1)], 6, Some(Some(1))),
             (vec![protected(4, Added), pulled(4, 1)], 7, None),
             (vec![protected(5, InUse), protected(5, UpstreamDown)], 1, None),
         ] {
-            let selected = select_evictions(&candidates, 10, needed).ok();
+            let selected = select_eviction(&candidates, 10, needed).ok();
             assert_eq!(selected, expected, "{candidates:?} + {needed}");
         }
     }
@@ -173,7 +165,7 @@ mod tests {
         let candidates =
             [protected(3, Added), protected(2, InUse), protected(4, Added), pulled(1, 1)];
 
-        let insufficient_space = select_evictions(&candidates, 10, 2).unwrap_err();
+        let insufficient_space = select_eviction(&candidates, 10, 2).unwrap_err();
 
         assert_eq!(insufficient_space.protected, BTreeMap::from([(Added, 7), (InUse, 2)]));
     }

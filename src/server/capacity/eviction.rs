@@ -15,7 +15,7 @@ use provender_mirror::{Catalog, CatalogId, Entry, EntryId, PackageFile};
 use provender_packages::report::format_bytes;
 
 use crate::capacity::decision::{
-    EvictionCandidate, EvictionProtection, InsufficientSpace, select_evictions,
+    EvictionCandidate, EvictionProtection, InsufficientSpace, select_eviction,
 };
 use crate::capacity::{read_catalogs, total_size};
 use crate::pull_through::confirm_offered;
@@ -99,7 +99,7 @@ pub(super) async fn review(state: &ServerState) -> Result<(), Diagnostic> {
 
     let candidates = StoredEntries::new(state, &catalogs).candidates;
     let fits = |insufficient_space: &mut InsufficientSpace| {
-        select_evictions(&candidates, limit, insufficient_space.needed).is_ok()
+        select_eviction(&candidates, limit, insufficient_space.needed).is_ok()
     };
     state.capacity.insufficient_space.lock().take_if(fits);
 
@@ -155,9 +155,9 @@ impl<'c> StoredEntries<'c> {
         needed: u64,
     ) -> Result<Option<InsufficientSpace>, Diagnostic> {
         loop {
-            let position = match select_evictions(&self.candidates, limit, needed) {
-                Ok(selected) if selected.is_empty() => return Ok(None),
-                Ok(selected) => selected[0],
+            let position = match select_eviction(&self.candidates, limit, needed) {
+                Ok(Some(position)) => position,
+                Ok(None) => return Ok(None),
                 Err(insufficient_space) => return Ok(Some(insufficient_space)),
             };
 
@@ -230,10 +230,8 @@ async fn evict_entry(
     }
 
     // An entry that stays must count as protected, or the caller would select it forever.
-    Ok(snapshot
-        .catalog
-        .get(&id)
-        .map(|latest| protection(latest).unwrap_or(EvictionProtection::InUse)))
+    let remaining = snapshot.catalog.get(&id);
+    Ok(remaining.map(|latest| protection(latest).unwrap_or(EvictionProtection::InUse)))
 }
 
 /// Deletes the server's temporary clone of a repository, unless that is in use.
