@@ -14,8 +14,8 @@ use crate::lockfile::{LOCK_FILE_NAME, LockFileText, LockFiles, ModuleLock};
 use crate::root_module::{RootModule, RootModuleKind};
 use crate::scan::{CallUsage, ModuleFiles, ScanError, is_configuration_file, is_stack};
 use crate::terragrunt::{
-    DependencyOutput, GENERATED_UNITS_DIR, Unit, UnitDownload, UnitEnvironment, UnitSource,
-    UnresolvedUnitPart, has_stack_file, unit_file,
+    DependencyOutput, GENERATED_UNITS_DIR, Unit, UnitDownload, UnitEnvironment, UnitReader,
+    UnitSource, UnresolvedUnitPart, has_stack_file, unit_file,
 };
 use crate::tfvars::load_working_copy_tfvars;
 use crate::tool_choice::ToolChoice;
@@ -64,7 +64,7 @@ impl RootModule {
         };
 
         let dir = self.spelled_dir();
-        let mut unit = Unit::read(&dir, &self.repository, self.tool, environment)?;
+        let mut unit = UnitReader::new(&dir, &self.repository, environment).read(self.tool)?;
 
         // A mirror serves public modules under its own name. A `tfr:///` source that is routed to
         // it has to keep its public address, or its lock entry would no longer match (promise 4).
@@ -73,7 +73,7 @@ impl RootModule {
             && self.locked_unit_source().as_ref() != Some(&module.addr)
         {
             let environment = environment.without_registry_host();
-            unit = Unit::read(&dir, &self.repository, self.tool, &environment)?;
+            unit = UnitReader::new(&dir, &self.repository, &environment).read(self.tool)?;
         }
 
         // Generated files are only scanned in the root module's own directory, so configuration
@@ -88,26 +88,26 @@ impl RootModule {
         Ok(Some(unit))
     }
 
+    fn unit_reader(&self) -> Option<UnitReader<'_>> {
+        let RootModuleKind::Unit(environment) = &self.kind else { return None };
+        Some(UnitReader::new(&self.spelled_dir(), &self.repository, environment))
+    }
+
     /// The values that this unit's `inputs` give to variables. Blocks the thread.
     pub fn read_unit_inputs(&self) -> Result<ModuleInputs, ScanError> {
-        let RootModuleKind::Unit(environment) = &self.kind else {
-            return Ok(ModuleInputs::for_root());
-        };
-        Unit::read_inputs(&self.spelled_dir(), &self.repository, environment)
+        let Some(reader) = self.unit_reader() else { return Ok(ModuleInputs::for_root()) };
+        reader.read_inputs()
     }
 
     /// The `inputs` that this unit sets; `None` if it is invalid, or is not a unit. Blocks the thread.
     pub fn read_unit_usage(&self) -> Option<CallUsage> {
-        let RootModuleKind::Unit(environment) = &self.kind else { return None };
-        Unit::read_usage(&self.spelled_dir(), &self.repository, environment).ok()
+        self.unit_reader()?.read_usage().ok()
     }
 
     /// The outputs that this unit reads from others; none if it is invalid. Blocks the thread.
     pub fn read_dependency_outputs(&self) -> Vec<DependencyOutput> {
-        let RootModuleKind::Unit(environment) = &self.kind else { return Vec::new() };
-        let outputs =
-            Unit::read_dependency_outputs(&self.spelled_dir(), &self.repository, environment);
-        outputs.unwrap_or_default()
+        let Some(reader) = self.unit_reader() else { return Vec::new() };
+        reader.read_dependency_outputs().unwrap_or_default()
     }
 
     /// The variables that the environment and `.tfvars` files are known to set for this unit, if its
@@ -130,14 +130,13 @@ impl RootModule {
 
     /// The files that Terragrunt evaluates for this unit; none if it is invalid. Blocks the thread.
     pub fn unit_files(&self) -> Vec<PathBuf> {
-        let RootModuleKind::Unit(environment) = &self.kind else { return Vec::new() };
-        Unit::read_files(&self.spelled_dir(), &self.repository, environment).unwrap_or_default()
+        let Some(reader) = self.unit_reader() else { return Vec::new() };
+        reader.read_files().unwrap_or_default()
     }
 
     /// Whether this is a unit that an `exclude` block switches off. Blocks the thread.
     pub fn is_switched_off(&self) -> bool {
-        matches!(&self.kind, RootModuleKind::Unit(environment)
-            if Unit::is_switched_off(&self.spelled_dir(), &self.repository, environment))
+        self.unit_reader().is_some_and(|reader| reader.is_switched_off())
     }
 
     /// Whether this is a unit with parts that cannot be computed. Blocks the thread.
@@ -177,7 +176,7 @@ impl RootModule {
         let top =
             if self.is_in_repository { None } else { self.repository.dir().ancestors().last() };
         let read_root = top.map_or_else(|| self.repository.clone(), ReadRoot::for_checkout);
-        Unit::read_download(&self.spelled_dir(), &read_root, variables)
+        UnitReader::new(&self.spelled_dir(), &read_root, variables).read_download()
     }
 
     /// The last working copy of a unit with this `source` that has a dependency lock file.
@@ -235,8 +234,7 @@ impl RootModule {
             dirs.max_by_key(|dir| fs::modified_time(dir.unchecked()))
         };
 
-        let in_unit =
-            || Unit::read_download(&self.spelled_dir(), &self.repository, environment).dir;
+        let in_unit = || self.unit_reader()?.read_download().dir;
         let configured = environment.download_dir.clone().or_else(in_unit);
         let dirs =
             configured.map_or_else(|| self.default_downloads(), |dir| self.downloads_in(&dir));

@@ -10,7 +10,7 @@ use provender_foundation::fs::{self, ReadRoot};
 use crate::module_walk::UnresolvedCall;
 use crate::root_module::{RootModule, RootModuleKind};
 use crate::terragrunt::{
-    STACK_FILE, Stack, Unit, UnitDownload, UnitEnvironment, UnitSource, UnresolvedUnitPart,
+    STACK_FILE, Stack, UnitDownload, UnitEnvironment, UnitReader, UnitSource, UnresolvedUnitPart,
     has_stack_file,
 };
 
@@ -101,7 +101,7 @@ impl StoredSource {
             dir = source.as_ref().ok()?.local_dir()?;
         }
 
-        let source = Unit::read(&dir, &files, Tool::Tofu, &self.environment).ok()?.source;
+        let source = UnitReader::new(&dir, &files, &self.environment).read(Tool::Tofu).ok()?.source;
         let subdir = fs::to_slash_string(source.local_dir()?.strip_prefix(&package).ok()?);
         let source = ModuleSource::Remote(module.with_subdir(subdir));
         Some(UnresolvedCall { source, ..self.catalog.clone() })

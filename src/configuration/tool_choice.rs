@@ -23,7 +23,7 @@ use provender_settings::{
 
 use crate::lockfile::{LOCK_FILE_NAME, parse_header_tool};
 use crate::scan;
-use crate::terragrunt::{Unit, UnitEnvironment, stack_lock_dir, unit_file};
+use crate::terragrunt::{UnitEnvironment, UnitReader, stack_lock_dir, unit_file};
 
 /// The maximum size of files that select tool versions.
 const MAX_VERSION_FILE_BYTES: u64 = 1 << 16;
@@ -224,10 +224,9 @@ fn unit_hints(dir: &Path) -> ToolIndicators {
 
     let top = find_repository_root(dir, None);
     let repository = ReadRoot::for_checkout(top.as_deref().unwrap_or(dir));
-    Unit::read_download(dir, &repository, &UnitEnvironment::default())
-        .program
-        .and_then(|program| program_hints(&program, "terraform_binary"))
-        .unwrap_or_default()
+    let download = UnitReader::new(dir, &repository, &UnitEnvironment::default()).read_download();
+    let hints = download.program.and_then(|program| program_hints(&program, "terraform_binary"));
+    hints.unwrap_or_default()
 }
 
 /// Files that select tool versions, from the nearest directory that has any, up to the root of the

@@ -17,7 +17,7 @@ use crate::discovery::search::DiscoveredRootModules;
 use crate::discovery::stacks::StackTemplates;
 use crate::discovery::walk::{DiscoveryWalk, QueuedDir, display_name};
 use crate::scan::LocalCalls;
-use crate::terragrunt::Unit;
+use crate::terragrunt::{Unit, UnitReader};
 use crate::tool_choice::{ToolChoice, ToolChoiceOrigin};
 
 impl DiscoveryWalk<'_> {
@@ -186,7 +186,7 @@ impl DiscoveryWalk<'_> {
     /// The unit in `dir`, if it is valid. Its errors are reported when a command works on it.
     fn read_unit(&self, dir: &Path, tool: &ToolChoice) -> Option<Unit> {
         let repository = self.repository_of(dir, tool.clone());
-        Unit::read(dir, &repository, tool.tool, &self.search.unit_environment).ok()
+        UnitReader::new(dir, &repository, &self.search.unit_environment).read(tool.tool).ok()
     }
 }
 

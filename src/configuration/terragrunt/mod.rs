@@ -54,4 +54,5 @@ pub(crate) use stack::{Stack, Template, unused_lock_dirs};
 pub use store::StoredReleases;
 pub use template::GenerationStatus;
 pub use unit::Unit;
+pub(crate) use unit::UnitReader;
 pub use unresolved::UnresolvedUnitPart;

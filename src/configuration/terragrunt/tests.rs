@@ -6,7 +6,7 @@ use std::path::{MAIN_SEPARATOR, PathBuf};
 use provender_foundation::address::Tool;
 use provender_foundation::fs::{ReadRoot, canonicalize, to_slash_string};
 
-use crate::terragrunt::{IfExists, Unit, UnitEnvironment, UnitSource};
+use crate::terragrunt::{IfExists, Unit, UnitEnvironment, UnitReader, UnitSource};
 
 const UNIT: &str = "live/a/unit/terragrunt.hcl";
 const ROOT: &str = "live/root.hcl";
@@ -38,7 +38,9 @@ impl Repository {
         let environment = UnitEnvironment::new(&variables.into_iter().collect(), &allowed);
 
         let repository = ReadRoot::for_checkout(&self.dir);
-        Unit::read(&self.dir.join("live/a/unit"), &repository, Tool::Tofu, &environment).unwrap()
+        UnitReader::new(&self.dir.join("live/a/unit"), &repository, &environment)
+            .read(Tool::Tofu)
+            .unwrap()
     }
 
     /// The unit's source, or the first reason why something is unknown.
@@ -470,7 +472,9 @@ fn oci_source_is_read_for_terraform() {
     let read_root = ReadRoot::for_checkout(&repository.dir);
     let dir = repository.dir.join("live/a/unit");
 
-    let unit = Unit::read(&dir, &read_root, Tool::Terraform, &UnitEnvironment::default()).unwrap();
+    let unit = UnitReader::new(&dir, &read_root, &UnitEnvironment::default())
+        .read(Tool::Terraform)
+        .unwrap();
 
     assert_eq!(unit.source.to_string(), "oci://example.com/a?tag=1");
 }
@@ -483,11 +487,11 @@ fn registry_host_without_a_dot_can_only_be_a_mirror() {
     let host = ("TG_TF_DEFAULT_REGISTRY_HOST".to_owned(), "localhost:8443".to_owned());
     let mut environment = UnitEnvironment::new(&[host].into_iter().collect(), &[]);
 
-    let unit = Unit::read(&dir, &read_root, Tool::Tofu, &environment).unwrap();
+    let unit = UnitReader::new(&dir, &read_root, &environment).read(Tool::Tofu).unwrap();
     assert!(unit.unknown[0].to_string().ends_with("needs a dot"));
 
     environment.add_mirror(&"https://localhost:8443/".parse().unwrap());
-    let unit = Unit::read(&dir, &read_root, Tool::Tofu, &environment).unwrap();
+    let unit = UnitReader::new(&dir, &read_root, &environment).read(Tool::Tofu).unwrap();
     assert_eq!(unit.source.to_string(), "registry.opentofu.org/a/b/c");
 }
 

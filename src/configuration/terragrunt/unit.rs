@@ -51,17 +51,27 @@ pub struct Unit {
     pub unknown: Vec<UnresolvedUnitPart>,
 }
 
-impl Unit {
-    /// Reads the unit in `dir`.
-    ///
-    /// Fails if its own file is unreadable or invalid. Problems in other files are not an error.
-    pub(crate) fn read(
+/// Evaluates the files of the unit in `dir`. Each method reads them anew, and blocks the thread.
+///
+/// Reading fails if the unit's own file is unreadable or invalid. Problems in other files are not an
+/// error.
+pub(crate) struct UnitReader<'r> {
+    dir: PathBuf,
+    repository: &'r ReadRoot,
+    environment: &'r UnitEnvironment,
+}
+
+impl<'r> UnitReader<'r> {
+    pub(crate) fn new(
         dir: &Path,
-        repository: &ReadRoot,
-        tool: Tool,
-        environment: &UnitEnvironment,
-    ) -> Result<Self, ScanError> {
-        with_scope(dir, repository, environment, |mut unit, own, files| {
+        repository: &'r ReadRoot,
+        environment: &'r UnitEnvironment,
+    ) -> Self {
+        Self { dir: dir.to_owned(), repository, environment }
+    }
+
+    pub(crate) fn read(&self, tool: Tool) -> Result<Unit, ScanError> {
+        self.with_scope(|mut unit, own, files| {
             unit.read_source(&files, tool);
             unit.read_generated(&files);
             unit.snippets = own.context.snippets.take();
@@ -82,56 +92,34 @@ impl Unit {
         })
     }
 
-    /// The download of the unit in `dir`, as far as it is known.
-    pub(crate) fn read_download(
-        dir: &Path,
-        repository: &ReadRoot,
-        environment: &UnitEnvironment,
-    ) -> UnitDownload {
-        let download = with_scope(dir, repository, environment, |mut unit, _, files| {
+    /// The unit's download, as far as it is known.
+    pub(crate) fn read_download(&self) -> UnitDownload {
+        let download = self.with_scope(|mut unit, _, files| {
             let source = unit.terraform_argument(&files, "source").ok().flatten();
-            UnitDownload::new(
-                source.map(|(_, text)| with_subdir_before_query(&text).into()),
-                &files,
-            )
+            let source = source.map(|(_, text)| with_subdir_before_query(&text).into());
+            UnitDownload::new(source, &files)
         });
         download.unwrap_or_else(|_| UnitDownload::new(None, &[None]))
     }
 
-    /// The `inputs` of the unit in `dir`, as values of variables.
-    pub(crate) fn read_inputs(
-        dir: &Path,
-        repository: &ReadRoot,
-        environment: &UnitEnvironment,
-    ) -> Result<ModuleInputs, ScanError> {
-        with_scope(dir, repository, environment, |_, _, files| unit_inputs(&files))
+    /// The unit's `inputs`, as values of variables.
+    pub(crate) fn read_inputs(&self) -> Result<ModuleInputs, ScanError> {
+        self.with_scope(|_, _, files| unit_inputs(&files))
     }
 
-    /// The names and locations of the `inputs` of the unit in `dir`.
-    pub(crate) fn read_usage(
-        dir: &Path,
-        repository: &ReadRoot,
-        environment: &UnitEnvironment,
-    ) -> Result<CallUsage, ScanError> {
-        with_scope(dir, repository, environment, |_, _, files| unit_usage(&files))
+    /// The names and locations of the unit's `inputs`.
+    pub(crate) fn read_usage(&self) -> Result<CallUsage, ScanError> {
+        self.with_scope(|_, _, files| unit_usage(&files))
     }
 
-    /// The outputs that the unit in `dir` reads from other units.
-    pub(crate) fn read_dependency_outputs(
-        dir: &Path,
-        repository: &ReadRoot,
-        environment: &UnitEnvironment,
-    ) -> Result<Vec<DependencyOutput>, ScanError> {
-        with_scope(dir, repository, environment, |_, _, files| dependency_outputs(&files))
+    /// The outputs that the unit reads from other units.
+    pub(crate) fn read_dependency_outputs(&self) -> Result<Vec<DependencyOutput>, ScanError> {
+        self.with_scope(|_, _, files| dependency_outputs(&files))
     }
 
-    /// The files that the source, the generated files and the `inputs` of the unit in `dir` come from.
-    pub(crate) fn read_files(
-        dir: &Path,
-        repository: &ReadRoot,
-        environment: &UnitEnvironment,
-    ) -> Result<Vec<PathBuf>, ScanError> {
-        with_scope(dir, repository, environment, |mut unit, own, files| {
+    /// The files that the unit's source, generated files and `inputs` come from.
+    pub(crate) fn read_files(&self) -> Result<Vec<PathBuf>, ScanError> {
+        self.with_scope(|mut unit, own, files| {
             unit.read_source(&files, Tool::Tofu);
             unit.read_generated(&files);
             unit_inputs(&files);
@@ -139,19 +127,39 @@ impl Unit {
         })
     }
 
-    /// Whether an `exclude` block is known to switch off the unit in `dir`.
-    pub(crate) fn is_switched_off(
-        dir: &Path,
-        repository: &ReadRoot,
-        environment: &UnitEnvironment,
-    ) -> bool {
-        let is_off = with_scope(dir, repository, environment, |_, _, files| {
+    /// Whether an `exclude` block is known to switch off the unit.
+    pub(crate) fn is_switched_off(&self) -> bool {
+        let is_off = self.with_scope(|_, _, files| {
             let last = files.iter().flatten().rfind(|scope| !scope.file.exclude.is_empty());
             last.is_some_and(excludes_all_actions)
         });
         is_off.unwrap_or(false)
     }
 
+    /// Calls `evaluate` with an empty unit, the scope of its own file, and those of its merged files.
+    fn with_scope<T: Send>(
+        &self,
+        evaluate: impl for<'s> Fn(Unit, &Scope<'s>, Vec<Option<Scope<'s>>>) -> T + Send + Sync,
+    ) -> Result<T, ScanError> {
+        let unreadable = |source| ScanError::Directory { directory: self.dir.clone(), source };
+        let file = unit_file(&self.dir).unwrap_or_else(|| self.dir.join(UNIT_FILES[0]));
+        let unit_dir = spelled_dir(&self.dir, self.repository).map_err(unreadable)?;
+
+        let read = || {
+            let path = unit_dir.join(file.file_name().unwrap_or_default());
+            let own = TerragruntFile { path, ..TerragruntFile::read(&file, self.repository)? };
+            let context = UnitContext::new(&unit_dir, self.repository, self.environment);
+            let own = Scope::new(&context, own.into());
+
+            let mut unit = Unit::empty(&file);
+            let files = unit.merged_files(&own);
+            Ok(evaluate(unit, &own, files))
+        };
+        with_large_stack(read).map_err(unreadable)?
+    }
+}
+
+impl Unit {
     /// Whether the unit is known to have neither a source nor generated configuration.
     pub(crate) fn adds_nothing(&self) -> bool {
         self.source == UnitSource::None && self.generated.is_empty() && self.unknown.is_empty()
@@ -356,28 +364,4 @@ fn spelled_dir(dir: &Path, repository: &ReadRoot) -> io::Result<PathBuf> {
 
     let dir = below.map(|below| fs::normalize_path(&repository.dir().join(below)));
     Ok(dir.filter(|dir| leads_to(dir, &real)).unwrap_or(real))
-}
-
-/// Calls `evaluate` with an empty unit, the scope of its own file, and those of its merged files.
-fn with_scope<T: Send>(
-    dir: &Path,
-    repository: &ReadRoot,
-    environment: &UnitEnvironment,
-    evaluate: impl for<'s> Fn(Unit, &Scope<'s>, Vec<Option<Scope<'s>>>) -> T + Send + Sync,
-) -> Result<T, ScanError> {
-    let unreadable = |source| ScanError::Directory { directory: dir.to_owned(), source };
-    let file = unit_file(dir).unwrap_or_else(|| dir.join(UNIT_FILES[0]));
-    let unit_dir = spelled_dir(dir, repository).map_err(unreadable)?;
-
-    let read = || {
-        let path = unit_dir.join(file.file_name().unwrap_or_default());
-        let own = TerragruntFile { path, ..TerragruntFile::read(&file, repository)? };
-        let context = UnitContext::new(&unit_dir, repository, environment);
-        let own = Scope::new(&context, own.into());
-
-        let mut unit = Unit::empty(&file);
-        let files = unit.merged_files(&own);
-        Ok(evaluate(unit, &own, files))
-    };
-    with_large_stack(read).map_err(unreadable)?
 }
