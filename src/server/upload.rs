@@ -135,9 +135,8 @@ fn authorize<'t>(
     }
 
     if !state.publishing.is_writable {
-        return Err(refuse(
-            "the mirror is read-only; name it on the server's command line".to_owned(),
-        ));
+        let reason = "the mirror is read-only; name it on the server's command line";
+        return Err(refuse(reason.to_owned()));
     }
 
     Ok(token)

@@ -137,11 +137,8 @@ fn server_problems(state: &ServerState, usage: Option<&StorageUsage>) -> Vec<Mar
             Some(effect) => format!("the server has {effect}"),
             None => format!("the server still uses the old {name}"),
         };
-        problems.push(problem(
-            &html! { "Cannot reload the " (name) },
-            &detail,
-            "repair the file that the server's log names",
-        ));
+        let title = html! { "Cannot reload the " (name) };
+        problems.push(problem(&title, &detail, "repair the file that the server's log names"));
     }
 
     problems

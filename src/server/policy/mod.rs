@@ -193,11 +193,8 @@ impl ReloadablePolicy {
             Status::HeldBack { until } => until,
             Status::Listed | Status::Denied { .. } | Status::Pruned { .. } => None,
         };
-        CatalogWithPolicy {
-            expires: catalog.entries().filter_map(until).min(),
-            catalog,
-            generation,
-        }
+        let expires = catalog.entries().filter_map(until).min();
+        CatalogWithPolicy { catalog, generation, expires }
     }
 
     /// Whether a result of [`Self::apply`] is still valid under the current rules and at the

@@ -23,11 +23,8 @@ pub(crate) async fn confirm_offered(
     let catalog = Arc::new(catalog.clone());
 
     let is_offered = Box::pin(ask_upstream(state, &catalog, entry)).await.unwrap_or_else(|error| {
-        tracing::info!(
-            "cannot confirm that {} is offered: {}",
-            catalog.name(),
-            with_causes(&error)
-        );
+        let name = catalog.name();
+        tracing::info!("cannot confirm that {name} is offered: {}", with_causes(&error));
         false
     });
 

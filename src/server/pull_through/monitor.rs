@@ -215,10 +215,8 @@ impl UpstreamMonitor {
 
         if let Err(error) = Box::pin(write).await {
             let name = self.catalog.name();
-            tracing::warn!(
-                "cannot record that the origin of {name} has changed: {}",
-                with_causes(&error)
-            );
+            let cause = with_causes(&error);
+            tracing::warn!("cannot record that the origin of {name} has changed: {cause}");
         }
 
         // Reading the new revision logs the changes.

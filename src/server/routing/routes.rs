@@ -201,10 +201,8 @@ impl Route {
         }
 
         if method != Method::GET && method != Method::HEAD {
-            return Err(RequestError::new(
-                StatusCode::METHOD_NOT_ALLOWED,
-                "this mirror is read-only",
-            ));
+            let reason = "this mirror is read-only";
+            return Err(RequestError::new(StatusCode::METHOD_NOT_ALLOWED, reason));
         }
         if uri.path() == "/" {
             return Ok(Self::Page(PageRoute::Home));

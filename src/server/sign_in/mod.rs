@@ -151,12 +151,8 @@ impl SignIn {
         let Ok(state) = self.keys.verify::<PendingLogin>(TokenPurpose::State, &state) else {
             let reason = "this login has expired, or began on a server with another secret; \
                           if you ran `login` in a terminal, run it again";
-            return page::signed_out(
-                request,
-                StatusCode::BAD_REQUEST,
-                reason,
-                base.as_url().as_str(),
-            );
+            let home = base.as_url().as_str();
+            return page::signed_out(request, StatusCode::BAD_REQUEST, reason, home);
         };
 
         let login = state.content;

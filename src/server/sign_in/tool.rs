@@ -67,9 +67,8 @@ pub(super) async fn authorize(
     let parameter = |name: &str| query_parameter(request, name).unwrap_or_default();
 
     let Some(port) = local_port(&parameter("redirect_uri")) else {
-        return Err(RequestError::bad_request(
-            "`redirect_uri` must be `http://localhost:PORT/login`",
-        ));
+        let reason = "`redirect_uri` must be `http://localhost:PORT/login`";
+        return Err(RequestError::bad_request(reason));
     };
     if parameter("response_type") != "code" {
         return Err(RequestError::bad_request("`response_type` must be `code`"));
@@ -77,9 +76,8 @@ pub(super) async fn authorize(
 
     let challenge = parameter("code_challenge");
     if parameter("code_challenge_method") != "S256" || challenge.len() != CHALLENGE_LEN {
-        return Err(RequestError::bad_request(
-            "a `code_challenge` with the method `S256` is required",
-        ));
+        let reason = "a `code_challenge` with the method `S256` is required";
+        return Err(RequestError::bad_request(reason));
     }
 
     let listener = Listener { port, state: parameter("state") };

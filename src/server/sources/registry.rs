@@ -233,10 +233,8 @@ impl RequestedModule<'_, '_> {
     ) -> Result<T, Option<Diagnostic>> {
         let mut miss = None;
         for addr in [&self.addr, &self.counterpart] {
-            let source = ModuleSource::Registry(RegistryModule {
-                addr: addr.clone(),
-                subdir: String::new(),
-            });
+            let module = RegistryModule { addr: addr.clone(), subdir: String::new() };
+            let source = ModuleSource::Registry(module);
             let read = async |downloads: &MirrorDownloads| read(downloads, addr).await;
             match self.state.supply(&source, version, CatalogSource::Registry(addr), read).await {
                 Ok(found) => return Ok(found),

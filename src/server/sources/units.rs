@@ -75,11 +75,8 @@ impl UnitSources {
         serves_registry: bool,
     ) {
         let missing = self.0.iter().filter(|(unit, _)| unit.last_download().is_none());
-        warn_about_unserved_sources(
-            context,
-            missing.map(|(unit, source)| (unit, source)),
-            serves_registry,
-        );
+        let missing = missing.map(|(unit, source)| (unit, source));
+        warn_about_unserved_sources(context, missing, serves_registry);
     }
 }
 

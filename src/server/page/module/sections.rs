@@ -147,10 +147,8 @@ fn inputs(interface: &ModuleInterface, links: &ReadmeLinks<'_>) -> Section {
     let mut inputs: Vec<_> = interface.inputs.iter().collect();
     inputs.sort_by_key(|(_, input)| input.default.is_some());
 
-    Section::list(
-        "Inputs",
-        &mut inputs.into_iter().map(|(name, input)| input_row(name, input, links)),
-    )
+    let mut rows = inputs.into_iter().map(|(name, input)| input_row(name, input, links));
+    Section::list("Inputs", &mut rows)
 }
 
 fn input_row(name: &str, value: &DeclaredValue, links: &ReadmeLinks<'_>) -> Markup {
