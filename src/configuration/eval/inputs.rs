@@ -42,9 +42,8 @@ pub struct ModuleInputs {
 /// The directory of the root module, relative to itself.
 const ROOT: &str = ".";
 
-impl ModuleInputs {
-    /// The inputs of a root module without variable values, in the default workspace.
-    pub fn for_root() -> Self {
+impl Default for ModuleInputs {
+    fn default() -> Self {
         Self {
             variables: BTreeMap::new(),
             null_inputs: Vec::new(),
@@ -55,6 +54,13 @@ impl ModuleInputs {
             is_downloaded: false,
             unit: None,
         }
+    }
+}
+
+impl ModuleInputs {
+    /// The inputs of a root module without variable values, in the default workspace.
+    pub fn for_root() -> Self {
+        Self::default()
     }
 
     /// The variables that have another value in `other`.

@@ -16,7 +16,7 @@ use crate::module_call_error::ModuleCallErrorKind;
 use crate::module_walk::instance::CallArguments;
 
 /// One module in the chain of calls that starts at the root module. `parent` is its caller.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "the facts are independent")]
 pub(super) struct Ancestor {
     /// The source and constraint of the call of this module, or `None` for a local module.
@@ -42,18 +42,7 @@ impl Ancestor {
     /// The ancestor for the root module. A root module inside a `package` counts as third-party
     /// code.
     pub(super) fn root(package: Option<ReadRoot>) -> Self {
-        Self {
-            call_id: None,
-            is_first_party: package.is_none(),
-            is_downloaded: false,
-            is_external: false,
-            package,
-            dir: ".".to_owned(),
-            is_callable: false,
-            depth: 0,
-            organisation: None,
-            parent: None,
-        }
+        Self { is_first_party: package.is_none(), package, dir: ".".to_owned(), ..Self::default() }
     }
 
     /// Classifies who chose `source`, which this module calls: the user, the source's own

@@ -50,7 +50,7 @@ use provender_foundation::secret::register_address;
 use provender_foundation::task::{parallel_map, share_large_stack};
 use provender_foundation::version::{ModuleConstraints, ModuleVersion, VersionConstraints};
 
-use crate::eval::{AccessedPaths, FileAccess, ModuleInputs, ValueRestriction};
+use crate::eval::{AccessedPaths, FileAccess, ModuleInputs};
 use crate::lockfile::ProviderLocks;
 use crate::module_call_error::{ModuleCallError, ModuleCallErrorKind};
 use crate::module_walk::ancestor::{Ancestor, ModuleToVisit};
@@ -118,16 +118,16 @@ pub(crate) type ResolvedModuleDir = (Option<PathBuf>, String, Option<ModuleVersi
 /// A command creates one walk for each root module with [`Self::start`]. The walk never downloads:
 /// [`Self::advance`] returns the calls that need a package, and the command passes each to
 /// [`Self::resolve_call`] or [`Self::skip_call`]. A call that fails does not stop the others.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct ModuleWalk {
     root_dir: PathBuf,
-    /// The directory from which functions such as `file` resolve relative paths.
-    working_dir: PathBuf,
+    /// The inputs of the root module. Called modules share its workspace, and the directory from
+    /// which functions such as `file` resolve relative paths.
+    root_inputs: ModuleInputs,
     /// The directory of the installed modules as the tool spells it, if the tool resolves the local
     /// sources in these.
     resolving_dir: Option<String>,
     tool: Tool,
-    workspace: Result<String, ValueRestriction>,
     /// The repository of the user's own modules.
     repository: Option<ReadRoot>,
     /// The host that `localterraform.com` stands for, once the root module is read.
@@ -179,9 +179,8 @@ impl ModuleWalk {
     pub fn start(root: &RootModule, inputs: &ModuleInputs) -> Result<Self, ScanError> {
         let mut walk = Self {
             root_dir: root.dir.clone(),
-            working_dir: inputs.files.base.clone(),
+            root_inputs: inputs.clone(),
             resolving_dir: root.resolves_local_sources.then(|| root.modules_dir_name()),
-            workspace: inputs.workspace.clone(),
             repository: Some(root.repository.clone()),
             ignores_case: fs::is_case_insensitive(&root.dir),
             ..Self::without_root(root.tool)
@@ -227,27 +226,7 @@ impl ModuleWalk {
     /// A walk without a root module, which starts from the calls added with
     /// [`Self::add_unresolved`].
     pub fn without_root(tool: Tool) -> Self {
-        Self {
-            root_dir: PathBuf::new(),
-            working_dir: PathBuf::new(),
-            resolving_dir: None,
-            tool,
-            workspace: ModuleInputs::for_root().workspace,
-            repository: None,
-            backend_host: None,
-            unit: None,
-            source_locks: ProviderLocks::default(),
-            reader: ModuleReader::default(),
-            ready: Vec::new(),
-            waiting: BTreeMap::new(),
-            ignores_case: false,
-            keys_by_dir: BTreeMap::new(),
-            package_dirs: BTreeSet::new(),
-            call_count: 0,
-            access_log: AccessedPaths::default(),
-            modules: BTreeMap::new(),
-            failures: Vec::new(),
-        }
+        Self { tool, ..Self::default() }
     }
 
     /// Shares parsed modules with other walks through `packages`, so that a downloaded package is
@@ -549,9 +528,9 @@ impl ModuleWalk {
     fn module_inputs(&self, ready: &ModuleToVisit, read_root: Option<ReadRoot>) -> ModuleInputs {
         ModuleInputs {
             module_path: ready.dir.clone(),
-            workspace: self.workspace.clone(),
+            workspace: self.root_inputs.workspace.clone(),
             files: FileAccess {
-                base: self.working_dir.clone(),
+                base: self.root_inputs.files.base.clone(),
                 read_root,
                 log: Some(self.access_log.clone()),
             },
@@ -737,7 +716,7 @@ impl ModuleWalk {
         }
 
         // It starts from the text of the caller's directory, which may have symlinks.
-        let start = fs::normalize_path(&self.working_dir.join(&caller.dir));
+        let start = fs::normalize_path(&self.root_inputs.files.base.join(&caller.dir));
         let path = fs::to_slash_string(&fs::relative_path(&start, Path::new(dir)));
         let joined = clean_path(&format!("{}/{path}", caller.dir));
 
