@@ -192,7 +192,7 @@ impl ModuleWalk {
         let caller = Ancestor::root(package);
 
         if let Some(unit) = root.read_unit()? {
-            walk.start_unit(WalkedUnit::new(unit, inputs, root, &caller));
+            walk.start_unit(unit, root, &caller);
             return Ok(walk);
         }
 
@@ -241,9 +241,17 @@ impl ModuleWalk {
         // third party could have private modules copied into a mirror (promise 6).
         let is_first_party = call.origin != SourceAuthor::ThirdParty;
         let parent = Arc::new(Ancestor { is_first_party, ..Ancestor::root(None) });
+        self.queue_call(call, None, parent);
+    }
 
-        let waiting = WaitingCall { call, arguments: None, parent };
-        self.waiting.insert(waiting.call.key.clone(), waiting);
+    /// Keeps `call` until its directory is known.
+    fn queue_call(
+        &mut self,
+        call: UnresolvedCall,
+        arguments: Option<CallArguments>,
+        parent: Arc<Ancestor>,
+    ) {
+        self.waiting.insert(call.key.clone(), WaitingCall { call, arguments, parent });
     }
 
     /// Reads every module whose directory is known, including the local modules that they call.
@@ -658,12 +666,7 @@ impl ModuleWalk {
         };
         parent.check_cycle(Some(&unresolved.call_id()), None)?;
 
-        let waiting = WaitingCall {
-            call: unresolved,
-            arguments: Some(arguments),
-            parent: Arc::clone(parent),
-        };
-        self.waiting.insert(key.clone(), waiting);
+        self.queue_call(unresolved, Some(arguments), Arc::clone(parent));
         Ok(())
     }
 

@@ -19,7 +19,7 @@ use crate::lockfile::{LOCK_FILE_NAME, LockFileText, NonCanonicalConstraints, Pro
 use crate::module_call_error::ModuleCallErrorKind;
 use crate::module_walk::ancestor::{Ancestor, ModuleToVisit};
 use crate::module_walk::instance::ModuleInstance;
-use crate::module_walk::{GraphCall, ModuleWalk, UnresolvedCall, WaitingCall};
+use crate::module_walk::{GraphCall, ModuleWalk, UnresolvedCall};
 use crate::root_module::RootModule;
 use crate::scan::{DEFAULT_TEST_DIR, ModuleCall, ModuleKind, ParsedModule, ScanError, UnitOverlay};
 use crate::terragrunt::{IfExists, Unit, UnitSource, UnresolvedUnitPart};
@@ -36,17 +36,6 @@ pub(super) struct WalkedUnit {
 }
 
 impl WalkedUnit {
-    pub(super) fn new(
-        unit: Unit,
-        inputs: &ModuleInputs,
-        root: &RootModule,
-        caller: &Ancestor,
-    ) -> Self {
-        let inputs = inputs.clone();
-        // The source may be the unit's directory itself, which is not a cycle.
-        Self { unit, inputs, root: root.clone(), caller: Arc::new(caller.for_tests()) }
-    }
-
     /// The inputs of the source in `dir`, with the values that Terragrunt passes to it.
     fn variables(
         &self,
@@ -179,8 +168,11 @@ impl ModuleWalk {
     }
 
     /// Reads a local source, or queues a remote one.
-    pub(super) fn start_unit(&mut self, walked: WalkedUnit) {
-        let walked = Arc::new(walked);
+    pub(super) fn start_unit(&mut self, unit: Unit, root: &RootModule, caller: &Ancestor) {
+        // The source may be the unit's directory itself, which is not a cycle.
+        let caller = Arc::new(caller.for_tests());
+        let inputs = self.root_inputs.clone();
+        let walked = Arc::new(WalkedUnit { unit, inputs, root: root.clone(), caller });
         self.unit = Some(Arc::clone(&walked));
 
         let key = CallKey::unit_source();
@@ -224,8 +216,7 @@ impl ModuleWalk {
             is_checkout_relative,
         };
 
-        let waiting = WaitingCall { call, arguments: None, parent };
-        self.waiting.insert(CallKey::unit_source(), waiting);
+        self.queue_call(call, None, parent);
         Ok(())
     }
 
