@@ -578,17 +578,15 @@ impl ModuleWalk {
             let parent = if call.test_file.is_some() { &test_parent } else { parent };
             let unit = if caller.is_empty() { self.unit_as_caller(call, parent) } else { None };
             let parent = unit.as_ref().unwrap_or(parent);
-            let location =
-                Location { snippet: call.snippet.clone(), ..Location::new(&call.file, call.line) };
 
             let arguments = CallArguments { caller: Arc::clone(instance), index };
             let followed = self
                 .register_key(caller, call)
-                .and_then(|key| self.follow_call(&key, &location, call, arguments, parent));
+                .and_then(|key| self.follow_call(&key, call, arguments, parent));
             if let Err(problem) = followed {
                 let separator = if caller.is_empty() { "" } else { "." };
                 let key = format!("{caller}{separator}{}", call.key());
-                self.record_failure(&key, &location, problem);
+                self.record_failure(&key, &call.location, problem);
             }
         }
     }
@@ -620,7 +618,6 @@ impl ModuleWalk {
     fn follow_call(
         &mut self,
         key: &CallKey,
-        location: &Location,
         call: &ModuleCall,
         arguments: CallArguments,
         parent: &Arc<Ancestor>,
@@ -633,7 +630,7 @@ impl ModuleWalk {
 
             // A component of a Terraform Stack may have the stack's own directory as its source.
             // That is no cycle, and those `.tf` files are read anyway.
-            let is_in_stack = is_stack_file(&location.file.to_string_lossy());
+            let is_in_stack = is_stack_file(&call.location.file.to_string_lossy());
             if is_in_stack && parent.check_cycle(None, Some(&dir)).is_err() {
                 return Ok(());
             }
@@ -647,7 +644,7 @@ impl ModuleWalk {
                 dir,
                 is_external: parent.is_external || self.is_linked_outside(parent, &joined),
                 call_id: None,
-                location: location.clone(),
+                location: call.location.clone(),
                 arguments: Some(arguments),
                 parent: Arc::clone(parent),
             });
@@ -661,7 +658,7 @@ impl ModuleWalk {
             source,
             alias,
             constraints,
-            location: location.clone(),
+            location: call.location.clone(),
             is_checkout_relative: false,
         };
         parent.check_cycle(Some(&unresolved.call_id()), None)?;
@@ -800,7 +797,7 @@ fn parse_call(
         None => ModuleSource::parse(text, tool),
     };
     let invalid = |error| {
-        if !call.is_external {
+        if !call.source_location.is_external {
             return ModuleCallErrorKind::Source(error);
         }
         // The parser's error would quote text from outside the repository, which may be secret

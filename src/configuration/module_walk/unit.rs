@@ -318,7 +318,7 @@ impl ModuleWalk {
                     && self.root_dir.join(&path).is_dir()
                     && !self.root_dir.join(&source.dir).join(&path).is_dir()
             }
-            None => self.is_unit_file(&call.file),
+            None => self.is_unit_file(&call.location.file),
         };
 
         is_own.then(|| Arc::clone(&walked.caller))

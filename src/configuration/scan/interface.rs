@@ -93,13 +93,8 @@ impl ModuleInterface {
         let mut problems = ConfigProblems::default();
         for (index, file) in set.primary.iter().chain(&set.overrides).enumerate() {
             let bytes = files.remove(&file.name).unwrap_or_default();
-            let source = match SourceFile::from_bytes(&file.path, &bytes) {
-                Ok(source) => source,
-                Err(problem) => {
-                    problems.push(*problem);
-                    continue;
-                }
-            };
+            let source = SourceFile::from_bytes(&file.path, &bytes);
+            let Some(source) = problems.record(source) else { continue };
 
             // Bypass the parse cache: a server would fill it with files that it never reads again.
             interface.add_values(&parse(&source, &schema::INTERFACE, &mut problems));

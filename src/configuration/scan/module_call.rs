@@ -1,17 +1,15 @@
 //! Decodes `module` blocks, and evaluates their source, version and arguments (facts/modules 5.4).
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 
 use provender_foundation::address::{ModuleSource, Tool, is_identifier};
-use provender_foundation::diagnostic::{Location, Snippet};
+use provender_foundation::diagnostic::Location;
 use provender_foundation::hcl::Constant;
 use provender_foundation::version::ModuleConstraints;
 
 use crate::eval::{EvalError, EvalScope, ExpressionText, InputValue, Value};
 use crate::scan::problem::{
-    CONSTRAINT_NOT_STRING, ConfigProblem, ConfigProblems, escape_for_message,
-    invalid_constraint_message,
+    CONSTRAINT_NOT_STRING, ConfigProblem, escape_for_message, invalid_constraint_message,
 };
 use crate::scan::syntax::{Attribute, Block};
 use crate::unresolved_part::UnsupportedSyntax;
@@ -37,16 +35,12 @@ pub struct ModuleCall {
     pub source: CallSource,
     /// The version constraint, with valid syntax.
     pub(crate) version: Option<String>,
-    pub(crate) file: PathBuf,
-    pub(crate) line: usize,
-    /// The first line of the `module` block for error messages, unless the file must not be quoted.
-    pub(crate) snippet: Option<Snippet>,
+    /// The first line of the `module` block, without a column.
+    pub(crate) location: Location,
     /// The location of the `version` argument, or else of the `source` argument.
     pub(crate) version_location: Location,
-    /// The location of the `source` argument, or else of the block.
+    /// The location of the `source` argument.
     pub(crate) source_location: Location,
-    /// Whether the source is in a linked file outside the repository.
-    pub(crate) is_external: bool,
     /// The test file's path below the module directory, if the module is called by a `run` block.
     pub(crate) test_file: Option<String>,
 }
@@ -133,37 +127,25 @@ impl ModuleBlock {
         self.arguments.extend(later.arguments);
     }
 
-    /// Evaluates the source and version of the call. If the call is invalid, adds to `problems` and
-    /// returns `None`.
-    pub(super) fn evaluate(
-        &self,
-        scope: &EvalScope<'_>,
-        problems: &mut ConfigProblems,
-    ) -> Option<ModuleCall> {
-        let argument = self.version.as_ref().filter(|version| version.value != Constant::Null);
+    /// Evaluates the source and version of the call. Fails if the call is invalid.
+    pub(super) fn evaluate(&self, scope: &EvalScope<'_>) -> Result<ModuleCall, Box<ConfigProblem>> {
+        let (source, version) = self.evaluate_source_and_version(scope)?;
+
+        let Location { file, line, snippet, .. } = &self.location;
         let source_location =
             self.source.as_ref().map_or(&self.location, |source| &source.location);
+        let argument = self.version.as_ref().filter(|version| version.value != Constant::Null);
+        let version_location = argument.map_or(source_location, |version| &version.location);
 
-        match self.evaluate_source_and_version(scope) {
-            Ok((source, version)) => Some(ModuleCall {
-                name: self.name.clone(),
-                source,
-                version,
-                file: self.location.file.to_path_buf(),
-                line: self.location.line,
-                snippet: self.location.snippet.clone(),
-                version_location: argument
-                    .map_or(source_location, |attribute| &attribute.location)
-                    .clone(),
-                source_location: source_location.clone(),
-                is_external: self.source.is_some() && source_location.is_external,
-                test_file: self.test_file.clone(),
-            }),
-            Err(problem) => {
-                problems.push(*problem);
-                None
-            }
-        }
+        Ok(ModuleCall {
+            name: self.name.clone(),
+            source,
+            version,
+            location: Location { snippet: snippet.clone(), ..Location::new(file, *line) },
+            version_location: version_location.clone(),
+            source_location: source_location.clone(),
+            test_file: self.test_file.clone(),
+        })
     }
 
     pub(super) fn evaluate_arguments(&self, scope: &EvalScope<'_>) -> BTreeMap<String, InputValue> {
@@ -188,18 +170,14 @@ impl ModuleBlock {
             |location: &Location, text: String| Box::new(ConfigProblem::new(location, text));
 
         if !is_identifier(&self.name) {
-            return Err(problem(
-                &self.location,
-                format!(
-                    "`{name}` is not a valid name; use letters, digits, `_` and `-`, and begin with a letter or `_`"
-                ),
-            ));
+            let text = format!(
+                "`{name}` is not a valid name; use letters, digits, `_` and `-`, and begin with a letter or `_`"
+            );
+            return Err(problem(&self.location, text));
         }
         let Some(source) = &self.source else {
-            return Err(problem(
-                &self.location,
-                format!("the module call `{name}` has no `source`"),
-            ));
+            let text = format!("the module call `{name}` has no `source`");
+            return Err(problem(&self.location, text));
         };
 
         let version = self.version.as_ref();
@@ -314,12 +292,9 @@ mod tests {
                 name: "r".to_owned(),
                 source: CallSource::Literal(String::new()),
                 version: None,
-                file: PathBuf::new(),
-                line: 1,
-                snippet: None,
+                location: Location::new("", 1),
                 version_location: Location::new("", 1),
                 source_location: Location::new("", 1),
-                is_external: false,
                 test_file: file.map(str::to_owned),
             };
 

@@ -52,6 +52,11 @@ impl ConfigProblems {
         }
     }
 
+    /// Adds the problem if `result` has one, and otherwise returns its value.
+    pub(super) fn record<T>(&mut self, result: Result<T, Box<ConfigProblem>>) -> Option<T> {
+        result.map_err(|problem| self.push(*problem)).ok()
+    }
+
     pub(super) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

@@ -224,7 +224,7 @@ impl ParsedModule {
         scope: &EvalScope<'_>,
         problems: &mut ConfigProblems,
     ) -> Vec<ModuleCall> {
-        self.calls.iter().filter_map(|call| call.evaluate(scope, problems)).collect()
+        self.calls.iter().filter_map(|call| problems.record(call.evaluate(scope))).collect()
     }
 }
 
@@ -352,13 +352,8 @@ impl Scanner<'_> {
             return Content::default();
         }
 
-        let source = match self.open(file) {
-            Ok(source) => source,
-            Err(problem) => {
-                self.problems.push(*problem);
-                return Content::default();
-            }
-        };
+        let source = self.open(file);
+        let Some(source) = self.problems.record(source) else { return Content::default() };
 
         self.bytes += source.text().len();
         if self.bytes > MAX_MODULE_BYTES {

@@ -74,12 +74,9 @@ impl TerragruntFile {
         let directory = path.parent().unwrap_or(path);
 
         let mut problems = ConfigProblems::default();
-        let content = match read_text(path, read_root) {
-            Ok(text) => parse_cached(&text, &schema::TERRAGRUNT, &mut problems),
-            Err(problem) => {
-                problems.push(*problem);
-                Content::default()
-            }
+        let content = match problems.record(read_text(path, read_root)) {
+            Some(text) => parse_cached(&text, &schema::TERRAGRUNT, &mut problems),
+            None => Content::default(),
         };
         problems.into_result(directory)?;
 
