@@ -3,8 +3,6 @@
 //! New releases of the tools add syntax. Unknown syntax is therefore *unresolved*, and not invalid:
 //! commands report it, rely on the lock files, and remove nothing.
 
-use std::fmt;
-
 use provender_foundation::address::{ProviderAddr, RemoteModule, Tool};
 use provender_foundation::diagnostic::{
     Classification, Classify, Diagnostic, ErrorKind, Location, LocationStyle,
@@ -15,28 +13,17 @@ use crate::scan::escape_for_message;
 
 /// Syntax that this program does not know, and that may belong to a newer release of the tools.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub struct UnsupportedSyntax {
-    subject: String,
-    /// Whether the syntax is a stable feature of a known release. The message then does not claim
-    /// that this program knows those features.
-    is_stable: bool,
-}
-
-impl fmt::Display for UnsupportedSyntax {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} is not understood", self.subject)?;
-
-        if !self.is_stable {
-            write!(f, "; `provender` knows the stable features of {}", Tool::NEWEST_KNOWN)?;
-        }
-        Ok(())
-    }
-}
+#[error("{0}")]
+pub struct UnsupportedSyntax(String);
 
 impl UnsupportedSyntax {
     /// `subject` names the syntax, such as "the function `convert`".
     pub fn new(subject: impl Into<String>) -> Self {
-        Self { subject: subject.into(), is_stable: false }
+        let subject: String = subject.into();
+        let known = Tool::NEWEST_KNOWN;
+        Self(format!(
+            "{subject} is not understood; `provender` knows the stable features of {known}"
+        ))
     }
 
     /// Describes a module source that only the tool can download: it has an unknown getter. `None`
@@ -50,7 +37,9 @@ impl UnsupportedSyntax {
         if kind == "cas" {
             // Users never write this source, so name the argument that they can find in the catalog.
             let subject = "a `cas::` source from Terragrunt's `update_source_with_cas`";
-            return Some(Self { is_stable: true, ..Self::new(subject) });
+
+            // It is a stable feature, so do not claim that this program knows those.
+            return Some(Self(format!("{subject} is not understood")));
         }
         Some(Self::new(format!("the kind of source `{kind}`")))
     }

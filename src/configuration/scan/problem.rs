@@ -1,7 +1,7 @@
 //! The problems in a module's configuration. All of them are reported, each with its location.
 
+use std::io;
 use std::path::{Path, PathBuf};
-use std::{fmt, io};
 
 use provender_foundation::diagnostic::{
     Classification, Classify, ErrorKind, Location, Problems, UserDisplay,
@@ -9,7 +9,8 @@ use provender_foundation::diagnostic::{
 use provender_foundation::version::VersionConstraints;
 
 /// One error in a configuration file.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("{location}: {message}")]
 pub struct ConfigProblem {
     pub(crate) location: Location,
     /// The description of the problem, without its position.
@@ -79,12 +80,6 @@ impl ConfigProblems {
 
 fn to_problems(problems: &[ConfigProblem]) -> Problems {
     problems.iter().map(|problem| (problem.to_string(), problem.location.snippet.clone())).collect()
-}
-
-impl fmt::Display for ConfigProblem {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}", self.location, self.message)
-    }
 }
 
 pub(super) const CONSTRAINT_NOT_STRING: &str = "a version constraint must be a constant string";

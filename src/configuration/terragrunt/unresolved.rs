@@ -1,13 +1,13 @@
 //! The parts of a unit that cannot be computed, and why.
 
 use std::collections::BTreeSet;
-use std::fmt;
 
 use crate::eval::{EvalError, ValueRestriction};
 
 /// An `include`, a source or a `generate` block that cannot be computed, or a hook that copies or
 /// deletes configuration.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{part}: {reason}")]
 pub struct UnresolvedUnitPart {
     /// The name of the part in messages, such as `include "root"`.
     pub(crate) part: String,
@@ -61,12 +61,6 @@ impl UnresolvedUnitPart {
     /// The environment variable that is allowed, but has no value.
     pub fn unset_variable(&self) -> Option<&str> {
         self.reason.unset_variable()
-    }
-}
-
-impl fmt::Display for UnresolvedUnitPart {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}", self.part, self.reason)
     }
 }
 
