@@ -188,12 +188,8 @@ impl Module {
     /// Applies a `provider` block of an override file, or adds the block if it overrides none.
     fn override_provider(&mut self, later: ProviderBlock) {
         let key = (later.name.clone(), later.alias.clone());
-        match self.providers.get_mut(&key) {
-            Some(base) => base.version = later.version.or(base.version.take()),
-            None => {
-                self.providers.insert(key, later);
-            }
-        }
+        let base = self.providers.entry(key).or_insert_with(|| later.clone());
+        base.version = later.version.or(base.version.take());
     }
 
     fn override_resource(&mut self, block: &Block, decoder: &mut DeclarationDecoder<'_>) {

@@ -75,10 +75,7 @@ fn parse_entry(entry: &Attribute, tool: Tool) -> Result<ProviderEntry, String> {
         Constant::Object(members) => {
             validate_local_name(&entry.name, tool)?;
 
-            let is_computed = |key| {
-                matches!(member(members, key), Some(Constant::Reference(_) | Constant::Dynamic))
-            };
-            if is_computed(SOURCE) || is_computed(VERSION) {
+            if is_computed(members, SOURCE) || is_computed(members, VERSION) {
                 return Ok(ProviderEntry::Computed(entry.clone()));
             }
             parse_object_form(entry, members, tool)
@@ -101,18 +98,15 @@ fn parse_entry(entry: &Attribute, tool: Tool) -> Result<ProviderEntry, String> {
 
 /// Evaluates a [`ProviderEntry::Computed`] for one call of its module. The result is never
 /// `Computed`.
-pub(super) fn evaluate(
-    entry: &Attribute,
-    scope: &EvalScope<'_>,
-    tool: Tool,
-) -> Result<ProviderEntry, String> {
+pub(super) fn evaluate(entry: &Attribute, scope: &EvalScope<'_>) -> Result<ProviderEntry, String> {
+    let tool = scope.tool();
     let Constant::Object(members) = &entry.value else {
         return parse_entry(entry, tool);
     };
 
     let mut members = members.clone();
     for key in [SOURCE, VERSION] {
-        if !matches!(member(&members, key), Some(Constant::Reference(_) | Constant::Dynamic)) {
+        if !is_computed(&members, key) {
             continue;
         }
 
@@ -170,6 +164,10 @@ pub(super) fn member<'m>(members: &'m [(String, Constant)], key: &str) -> Option
     members.iter().rfind(|(name, _)| name == key).map(|(_, value)| value)
 }
 
+fn is_computed(members: &[(String, Constant)], key: &str) -> bool {
+    matches!(member(members, key), Some(Constant::Reference(_) | Constant::Dynamic))
+}
+
 fn parse_object_form(
     entry: &Attribute,
     members: &[(String, Constant)],
@@ -211,17 +209,8 @@ fn parse_source(
     members: &[(String, Constant)],
     tool: Tool,
 ) -> Result<ProviderSource, String> {
-    match member(members, SOURCE) {
-        Some(value) => parse_provider_source(name, value, tool),
-        None => implied_provider(name, tool),
-    }
-}
+    let Some(value) = member(members, SOURCE) else { return implied_provider(name, tool) };
 
-fn parse_provider_source(
-    name: &str,
-    value: &Constant,
-    tool: Tool,
-) -> Result<ProviderSource, String> {
     let name = escape_for_message(name);
     let Constant::String(text) = value else {
         return Err(format!("the provider source of `{name}` must be a constant string"));

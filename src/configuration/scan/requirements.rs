@@ -56,10 +56,9 @@ impl Requirements {
         &mut self,
         provider: &ComputedProvider,
         scope: &EvalScope<'_>,
-        tool: Tool,
         problems: &mut ConfigProblems,
     ) {
-        let entry = match required_providers::evaluate(&provider.entry, scope, tool) {
+        let entry = match required_providers::evaluate(&provider.entry, scope) {
             Ok(entry) => entry,
             Err(text) => return problems.push(ConfigProblem::new(&provider.entry.location, text)),
         };

@@ -212,7 +212,7 @@ impl ParsedModule {
         let mut declarations = Arc::clone(&self.declarations);
         for provider in &self.computed_providers {
             let requirements = &mut Arc::make_mut(&mut declarations).requirements;
-            requirements.add_computed(provider, scope, self.tool, &mut problems);
+            requirements.add_computed(provider, scope, &mut problems);
         }
 
         problems.into_result(&self.directory)?;
