@@ -179,9 +179,8 @@ impl<'c> CallGraph<'c> {
         let reached = self.reachable(&BTreeSet::from([index]), TestScope::RootsOnly);
 
         reached.into_keys().chain([index]).any(|index| {
-            let LocalCalls { non_local, evidence, .. } = self.nodes[index].candidate.calls;
-            non_local.in_configuration
-                || evidence.is_some_and(|evidence| evidence.requires_providers)
+            let LocalCalls { has_other_calls, evidence, .. } = self.nodes[index].candidate.calls;
+            has_other_calls || evidence.is_some_and(|evidence| evidence.requires_providers)
         })
     }
 
@@ -205,9 +204,9 @@ impl<'c> CallGraph<'c> {
         });
 
         self.add_roots(&mut roots, TestScope::RootsOnly, |_, node, is_reached| {
-            let LocalCalls { non_local, .. } = node.candidate.calls;
+            let LocalCalls { has_other_calls, has_other_test_calls, .. } = node.candidate.calls;
             node.assigned_role.is_none()
-                && (non_local.in_tests || (non_local.in_configuration && !is_reached))
+                && (has_other_test_calls || (has_other_calls && !is_reached))
         });
 
         roots

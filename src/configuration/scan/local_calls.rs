@@ -18,8 +18,10 @@ pub(crate) struct LocalCalls {
     pub(crate) configuration: BTreeSet<String>,
     /// The sources of local modules that its tests call.
     pub(crate) tests: BTreeSet<String>,
-    /// Whether there are calls whose source is not local, or is unknown.
-    pub(crate) non_local: NonLocalCalls,
+    /// Whether the configuration has calls whose source is not local, or is unknown.
+    pub(crate) has_other_calls: bool,
+    /// Whether its tests have such calls.
+    pub(crate) has_other_test_calls: bool,
     /// The signs that the directory is a root module; `None` if its configuration is invalid.
     pub(crate) evidence: Option<RootModuleEvidence>,
 }
@@ -31,12 +33,6 @@ pub(crate) struct RootModuleEvidence {
     pub(crate) has_backend: bool,
     pub(crate) has_provider_block: bool,
     pub(crate) requires_providers: bool,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub(crate) struct NonLocalCalls {
-    pub(crate) in_configuration: bool,
-    pub(crate) in_tests: bool,
 }
 
 impl LocalCalls {
@@ -66,19 +62,17 @@ impl LocalCalls {
     fn from_sources(literal_sources: impl Iterator<Item = (Option<String>, bool)>) -> Self {
         let mut all = Self::default();
         for (source, is_in_test) in literal_sources {
-            let (sources, non_local) = if is_in_test {
-                (&mut all.tests, &mut all.non_local.in_tests)
+            let (sources, has_others) = if is_in_test {
+                (&mut all.tests, &mut all.has_other_test_calls)
             } else {
-                (&mut all.configuration, &mut all.non_local.in_configuration)
+                (&mut all.configuration, &mut all.has_other_calls)
             };
 
-            match source
-                .filter(|source| ModuleSource::is_local(source) && is_normalized_path(source))
-            {
+            match source.filter(|source| is_plain_local_path(source)) {
                 Some(source) => {
                     sources.insert(source);
                 }
-                None => *non_local = true,
+                None => *has_others = true,
             }
         }
 
@@ -101,7 +95,8 @@ impl LocalCalls {
                 &mut files.primary.iter().chain(&files.overrides).chain(&files.stack),
             ),
             tests: sources(&mut files.tests.iter()),
-            non_local: NonLocalCalls { in_configuration: true, in_tests: !files.tests.is_empty() },
+            has_other_calls: true,
+            has_other_test_calls: !files.tests.is_empty(),
             evidence: None,
         };
         Ok((!files.is_empty()).then_some(calls))
@@ -133,9 +128,12 @@ pub fn literal_call_sources(directory: &Path) -> Result<Option<BTreeSet<String>>
     }
 }
 
-/// Whether the tools use this source unchanged. They replace backslashes and normalise Unicode.
-fn is_normalized_path(source: &str) -> bool {
-    !source.contains('\\') && unicode_normalization::is_nfc(source)
+/// Whether the source is a local path that the tools use unchanged. They replace backslashes and
+/// normalise Unicode.
+fn is_plain_local_path(source: &str) -> bool {
+    ModuleSource::is_local(source)
+        && !source.contains('\\')
+        && unicode_normalization::is_nfc(source)
 }
 
 /// Everything in `text` that looks like `source = "./net"` or `"source": "../net"`.
@@ -145,7 +143,7 @@ fn local_sources(text: &str) -> Vec<String> {
         let rest = rest.strip_prefix('"').unwrap_or(rest).trim_start();
         let value = rest.strip_prefix(['=', ':'])?.trim_start();
         let (source, _) = value.strip_prefix('"')?.split_once('"')?;
-        (ModuleSource::is_local(source) && is_normalized_path(source)).then(|| source.to_owned())
+        is_plain_local_path(source).then(|| source.to_owned())
     });
     sources.collect()
 }
