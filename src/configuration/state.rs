@@ -228,7 +228,7 @@ fn backend_state_files(
     root: &RootModule,
     backend: Option<&StateLocation>,
 ) -> Result<BTreeSet<Option<PathBuf>>, Diagnostic> {
-    let default = StateLocation::default();
+    let default = StateLocation::Local { path: None, workspace_dir: None };
     let StateLocation::Local { path, workspace_dir } = backend.unwrap_or(&default) else {
         return Ok([None].into());
     };

@@ -26,12 +26,6 @@ pub enum ServiceBackend {
     Remote { hostname: Option<String> },
 }
 
-impl Default for StateLocation {
-    fn default() -> Self {
-        Self::Local { path: None, workspace_dir: None }
-    }
-}
-
 impl StateLocation {
     /// `None` if the file has no `backend`, `cloud` or `state_store` block.
     pub(super) fn from_file(content: &Content) -> Option<Self> {

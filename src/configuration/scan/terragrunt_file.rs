@@ -97,14 +97,8 @@ impl TerragruntFile {
             terraform_lines: merged("terraform")
                 .map(|attribute| (attribute.name.clone(), attribute.location.line))
                 .collect(),
-            hooks: content
-                .blocks("terraform")
-                .flat_map(|block| named_blocks(&block.content, &HOOKS))
-                .collect(),
-            extra_arguments: content
-                .blocks("terraform")
-                .flat_map(|block| named_blocks(&block.content, &["extra_arguments"]))
-                .collect(),
+            hooks: blocks_in_terraform(content, &HOOKS),
+            extra_arguments: blocks_in_terraform(content, &["extra_arguments"]),
             remote_state: expressions(merged("remote_state")),
             exclude: expressions(merged("exclude")),
             dependencies: content.blocks("dependency").map(labelled).collect(),
@@ -212,12 +206,14 @@ fn unknown_block(content: &Content) -> Option<String> {
         .cloned()
 }
 
-fn named_blocks(content: &Content, kinds: &[&'static str]) -> Vec<(String, Expressions)> {
+/// The blocks of these `kinds` in the `terraform` blocks of a file, each named `TYPE.LABEL`.
+fn blocks_in_terraform(content: &Content, kinds: &[&str]) -> Vec<(String, Expressions)> {
     let mut named = Vec::new();
-    for kind in kinds {
-        named.extend(content.blocks(kind).map(|block| {
-            (format!("{kind}.{}", block.labels.concat()), expressions(&block.content.attributes))
-        }));
+    for terraform in content.blocks("terraform") {
+        for block in kinds.iter().flat_map(|kind| terraform.content.blocks(kind)) {
+            let name = format!("{}.{}", block.kind, block.labels.concat());
+            named.push((name, expressions(&block.content.attributes)));
+        }
     }
     named
 }

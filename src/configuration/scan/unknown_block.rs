@@ -42,19 +42,17 @@ impl UnknownBlock {
     /// packages. `directory` is that of its module.
     pub(super) fn to_part(&self, directory: &Path) -> Option<UnresolvedPart> {
         let kind = match &self.sources {
+            SourceArguments::None => return None,
             SourceArguments::Local(path)
                 if self.kind == SYMBOLS && may_download(&directory.join(path)) =>
             {
                 UnresolvedPartKind::Download
             }
-            SourceArguments::None | SourceArguments::Local(_) | SourceArguments::Remote => {
-                self.sources.part_kind()
-            }
+            SourceArguments::Local(_) | SourceArguments::Remote => self.sources.part_kind(),
         };
 
         let subject = format!("the block type `{}`", escape_for_message(&self.kind));
-        let part = UnresolvedPart::unsupported(kind, subject, &self.location);
-        (self.sources != SourceArguments::None).then_some(part)
+        Some(UnresolvedPart::unsupported(kind, subject, &self.location))
     }
 }
 
