@@ -771,7 +771,7 @@ fn index_value(operand: &Value, key: &Value) -> EvalResult {
                 return Ok(Unknown::OneOf { reason: reason.clone(), values }.into());
             }
 
-            let member = key.to_text().and_then(|key| unknown.member(&key));
+            let member = key.to_text().and_then(|key| operand.known_members()?.get(&key));
             return member.map_or_else(|| operand.require_known(), Ok).cloned();
         }
         Value::Sequence(SequenceKind::List | SequenceKind::Tuple, items) => {

@@ -55,11 +55,6 @@ impl Unknown {
             Self::Text(_) => None,
         }
     }
-
-    /// The member `name` of this value, if it is an object.
-    pub(super) fn member(&self, name: &str) -> Option<&Value> {
-        if let Self::Object { members, .. } = self { members.get(name) } else { None }
-    }
 }
 
 impl Value {
@@ -84,6 +79,14 @@ impl Value {
     /// What is known about this value, unless it is known or is a collection.
     pub(crate) fn as_unknown(&self) -> Option<&Unknown> {
         if let Self::Unknown(unknown) = self { Some(unknown) } else { None }
+    }
+
+    /// The members of a map or object, or those that an unknown object is known to have.
+    pub(crate) fn known_members(&self) -> Option<&ObjectMap> {
+        if let Some(Unknown::Object { members, .. }) = self.as_unknown() {
+            return Some(members);
+        }
+        self.as_mapping().map(|(_, members)| members)
     }
 
     /// The first reason why this value or a part of it is unknown.

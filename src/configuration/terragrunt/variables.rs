@@ -32,14 +32,10 @@ pub(super) fn unit_inputs(files: &[Option<Scope<'_>>]) -> ModuleInputs {
         scopes.filter(|scopes| !may_write_files && !scopes.iter().copied().any(passes_variables));
     let Some(Ok(merged)) = scopes.as_deref().map(merged_inputs) else { return inputs };
 
-    let members = if let Some((_, members)) = merged.as_mapping() {
+    let Some(members) = merged.known_members() else { return inputs };
+    if merged.as_unknown().is_none() {
         inputs.unknown_reason = None;
-        members
-    } else if let Some(Unknown::Object { members, .. }) = merged.as_unknown() {
-        members
-    } else {
-        return inputs;
-    };
+    }
 
     for (name, value) in members {
         if value.is_null() {
@@ -61,14 +57,8 @@ pub(super) fn unit_usage(files: &[Option<Scope<'_>>]) -> CallUsage {
     {
         let value =
             scope.argument(&["inputs"], 0).unwrap_or_else(|error| Unknown::Any(error).into());
-        let members = if let Some(Unknown::Object { members, .. }) = value.as_unknown() {
-            Some(members)
-        } else {
-            value.as_mapping().map(|(_, members)| members)
-        };
-
         usage.is_incomplete |= value.as_unknown().is_some();
-        let Some(members) = members else { continue };
+        let Some(members) = value.known_members() else { continue };
 
         for (name, location) in scope.file.locate_inputs(members.keys().map(|name| &**name)) {
             let values = usage.values.entry(name.clone()).or_default();

@@ -57,7 +57,7 @@ fn is_flat_shape_known(list: &Value) -> bool {
 
 fn lookup(map: &Value, key: &Value, default: Option<&Value>, reason: &EvalError) -> EvalResult {
     let Some((kind, members)) = map.as_mapping() else {
-        let member = map.as_unknown().zip(key.to_text()).and_then(|(map, key)| map.member(&key));
+        let member = key.to_text().and_then(|key| map.known_members()?.get(&key));
         return member.cloned().ok_or_else(|| reason.clone());
     };
 
@@ -91,12 +91,7 @@ pub(crate) fn merge(arguments: &[Value]) -> EvalResult {
 
         let reason = argument.unknown_reason();
         open = Some(reason.ok_or_else(|| EvalError::invalid("only maps can be merged"))?);
-        members = match argument.as_unknown() {
-            Some(Unknown::Object { members, .. }) => members.clone(),
-            Some(Unknown::Any(_) | Unknown::Text(_) | Unknown::OneOf { .. }) | None => {
-                ObjectMap::new()
-            }
-        };
+        members = argument.known_members().cloned().unwrap_or_default();
     }
 
     Ok(match open {
