@@ -31,7 +31,7 @@ pub use error::{EvalError, ValueRestriction};
 pub(crate) use evaluator::{Evaluator, ReferenceResolver, evaluate_constant, select};
 pub(crate) use expression_text::{ExpressionText, JsonStringMode};
 pub(crate) use file_access::{AccessedPaths, FileAccess, is_state_file};
-pub(crate) use functions::{encode_json, merge};
+pub(crate) use functions::{encode_json, hex, merge};
 pub(crate) use inputs::InputValue;
 pub use inputs::ModuleInputs;
 pub(crate) use parse_tfvars::parse_tfvars;

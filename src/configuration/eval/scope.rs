@@ -103,9 +103,7 @@ impl<'s> EvalScope<'s> {
     /// Evaluates only the member `key` of an object literal, because other members such as
     /// `configuration_aliases` cannot be evaluated. Returns null if the member is missing.
     pub(crate) fn evaluate_member(&self, text: &ExpressionText, key: &str) -> EvalResult {
-        if let Some(unit) = &self.unit
-            && text.is_from_unit()
-        {
+        if let Some(unit) = self.unit_scope_for(text) {
             return unit.evaluate_member(text, key);
         }
 
@@ -121,13 +119,16 @@ impl<'s> EvalScope<'s> {
     }
 
     fn evaluate_at(&self, text: &ExpressionText, depth: usize) -> EvalResult {
-        if let Some(unit) = &self.unit
-            && text.is_from_unit()
-        {
+        if let Some(unit) = self.unit_scope_for(text) {
             return unit.evaluate_at(text, depth);
         }
 
         self.evaluate_parsed(&self.visible(text).parse(&self.limit)?, depth)
+    }
+
+    /// The restricted scope in which to evaluate `text`, if a Terragrunt unit has written it.
+    fn unit_scope_for(&self, text: &ExpressionText) -> Option<&Self> {
+        if text.is_from_unit() { self.unit.as_deref() } else { None }
     }
 
     fn evaluate_parsed(&self, expression: &Expression, depth: usize) -> EvalResult {

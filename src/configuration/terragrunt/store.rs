@@ -10,6 +10,8 @@ use provender_foundation::fs::{self, WalkLimits};
 use provender_foundation::hcl::MAX_CONFIG_BYTES;
 use provender_settings::{Environment, terragrunt_store_dir};
 
+use crate::eval::hex;
+
 const MAX_TREE_BYTES: u64 = 64 << 20;
 
 /// The stored releases of one source. Each has the git ids of its files, by name.
@@ -64,14 +66,7 @@ fn blob_id(file: &Path) -> Option<String> {
     let content = (!file.is_symlink()).then(|| fs::read_capped(file, MAX_CONFIG_BYTES))?.ok()?;
     let digest =
         Sha1::new().chain_update(format!("blob {}\0", content.len())).chain_update(content);
-    Some(
-        digest
-            .finalize()
-            .iter()
-            .flat_map(|byte| [byte >> 4, byte & 15])
-            .filter_map(|half| char::from_digit(half.into(), 16))
-            .collect(),
-    )
+    Some(hex(&digest.finalize()))
 }
 
 #[cfg(test)]

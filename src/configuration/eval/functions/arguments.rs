@@ -73,19 +73,6 @@ impl Arguments<'_> {
         let value = self.value(index)?;
         value.as_mapping().ok_or_else(|| type_mismatch(value, "a map"))
     }
-
-    /// Joins the parts into one text. Each part is charged first, so that memory cannot run out.
-    pub(super) fn concat<'p>(
-        &self,
-        parts: impl Iterator<Item = &'p str>,
-    ) -> Result<String, EvalError> {
-        let mut text = String::new();
-        for part in parts {
-            self.limit.charge(part.len())?;
-            text.push_str(part);
-        }
-        Ok(text)
-    }
 }
 
 pub(super) const NON_ASCII_TEXT: EvalError = EvalError::Unsupported("functions on non-ASCII text");

@@ -1,9 +1,9 @@
 //! Functions that convert values, and those for sensitive and ephemeral values.
 
 use crate::eval::error::EvalError;
-use crate::eval::functions::arguments::{Arguments, Function};
+use crate::eval::functions::arguments::Function;
 use crate::eval::types::Type;
-use crate::eval::value::{EvalResult, Value};
+use crate::eval::value::Value;
 
 pub(super) const FUNCTIONS: &[Function] = &[
     ("ephemeralasnull", 1..=1, |args| Ok(args.values[0].clone())),
@@ -14,13 +14,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
         Err(EvalError::Sensitive { name })
     }),
     ("tobool", 1..=1, |args| args.values[0].convert(&Type::Bool)),
-    ("tolist", 1..=1, |args| convert_to_collection(args, Type::List)),
-    ("tomap", 1..=1, |args| convert_to_collection(args, Type::Map)),
+    ("tolist", 1..=1, |args| args.values[0].convert(&Type::List(Box::default()))),
+    ("tomap", 1..=1, |args| args.values[0].convert(&Type::Map(Box::default()))),
     ("tonumber", 1..=1, |args| args.values[0].convert(&Type::Number)),
-    ("toset", 1..=1, |args| convert_to_collection(args, Type::Set)),
+    ("toset", 1..=1, |args| args.values[0].convert(&Type::Set(Box::default()))),
     ("tostring", 1..=1, |args| args.values[0].convert(&Type::String)),
 ];
-
-fn convert_to_collection(arguments: &Arguments<'_>, ty: fn(Box<Type>) -> Type) -> EvalResult {
-    arguments.values[0].convert(&ty(Box::default()))
-}

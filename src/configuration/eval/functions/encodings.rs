@@ -29,10 +29,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
     ("base64sha512", 1..=1, |args| Ok(STANDARD.encode(Sha512::digest(&*args.string(0)?)).into())),
     ("jsondecode", 1..=1, jsondecode),
     ("jsonencode", 1..=1, |args| Ok(encode_json(&args.values[0]).into())),
-    ("md5", 1..=1, |args| Ok(hex(&Md5::digest(&*args.string(0)?)))),
-    ("sha1", 1..=1, |args| Ok(hex(&Sha1::digest(&*args.string(0)?)))),
-    ("sha256", 1..=1, |args| Ok(hex(&Sha256::digest(&*args.string(0)?)))),
-    ("sha512", 1..=1, |args| Ok(hex(&Sha512::digest(&*args.string(0)?)))),
+    ("md5", 1..=1, |args| Ok(hex(&Md5::digest(&*args.string(0)?)).into())),
+    ("sha1", 1..=1, |args| Ok(hex(&Sha1::digest(&*args.string(0)?)).into())),
+    ("sha256", 1..=1, |args| Ok(hex(&Sha256::digest(&*args.string(0)?)).into())),
+    ("sha512", 1..=1, |args| Ok(hex(&Sha512::digest(&*args.string(0)?)).into())),
     ("urlencode", 1..=1, |args| Ok(escape_query(&args.string(0)?).into())),
 ];
 
@@ -43,12 +43,12 @@ pub(super) fn decode_utf8(bytes: Vec<u8>) -> EvalResult {
     Ok(text.into())
 }
 
-pub(super) fn hex(bytes: &[u8]) -> Value {
+pub(crate) fn hex(bytes: &[u8]) -> String {
     let mut text = String::with_capacity(bytes.len() * 2);
     for byte in bytes {
         let _ = write!(text, "{byte:02x}");
     }
-    text.into()
+    text
 }
 
 /// Decodes the argument. The cost is six times the length of the text, because values take more

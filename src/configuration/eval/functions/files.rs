@@ -28,10 +28,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         Ok(STANDARD.encode(Sha512::digest(read_file(args)?)).into())
     }),
     ("fileexists", 1..=1, |args| Ok(args.files.exists(&path(args)?)?.into())),
-    ("filemd5", 1..=1, |args| Ok(hex(&Md5::digest(read_file(args)?)))),
-    ("filesha1", 1..=1, |args| Ok(hex(&Sha1::digest(read_file(args)?)))),
-    ("filesha256", 1..=1, |args| Ok(hex(&Sha256Hasher::digest(read_file(args)?)))),
-    ("filesha512", 1..=1, |args| Ok(hex(&Sha512::digest(read_file(args)?)))),
+    ("filemd5", 1..=1, |args| Ok(hex(&Md5::digest(read_file(args)?)).into())),
+    ("filesha1", 1..=1, |args| Ok(hex(&Sha1::digest(read_file(args)?)).into())),
+    ("filesha256", 1..=1, |args| Ok(hex(&Sha256Hasher::digest(read_file(args)?)).into())),
+    ("filesha512", 1..=1, |args| Ok(hex(&Sha512::digest(read_file(args)?)).into())),
 ];
 
 fn path(arguments: &Arguments<'_>) -> Result<Arc<str>, EvalError> {

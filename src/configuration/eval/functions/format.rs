@@ -111,6 +111,7 @@ impl FormatVerb {
     fn format(&self, value: &Value) -> Result<String, EvalError> {
         let text = || expect_string(value);
         let integer = || value.to_number()?.as_integer().ok_or(UNSUPPORTED_FORMAT);
+        let unsigned = || u128::try_from(integer()?).map_err(|_| UNSUPPORTED_FORMAT);
 
         if value.is_null() {
             return Err(UNSUPPORTED_FORMAT);
@@ -129,12 +130,8 @@ impl FormatVerb {
             ('v', _) => encode_json(value),
             ('q', _) => encode_json(&Value::String(text()?)),
             ('d', _) => integer()?.to_string(),
-            ('x', _) => {
-                format!("{:x}", u128::try_from(integer()?).map_err(|_| UNSUPPORTED_FORMAT)?)
-            }
-            ('X', _) => {
-                format!("{:X}", u128::try_from(integer()?).map_err(|_| UNSUPPORTED_FORMAT)?)
-            }
+            ('x', _) => format!("{:x}", unsigned()?),
+            ('X', _) => format!("{:X}", unsigned()?),
             ('f', _) => {
                 let number = value.to_number()?;
                 number.format_decimals(self.decimals.unwrap_or(6)).ok_or(UNSUPPORTED_FORMAT)?

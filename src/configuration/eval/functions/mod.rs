@@ -19,6 +19,6 @@ mod strings;
 mod table;
 mod yaml;
 
-pub(crate) use encodings::{decode_json, encode_json};
+pub(crate) use encodings::{decode_json, encode_json, hex};
 pub(crate) use partial::merge;
 pub(crate) use table::call;

@@ -75,10 +75,10 @@ fn join(arguments: &Arguments<'_>) -> EvalResult {
         parts.extend(to_texts(arguments.items(index)?)?);
     }
 
-    let pieces = parts.iter().enumerate();
-    let pieces =
-        pieces.flat_map(|(index, part)| [if index == 0 { "" } else { &*separator }, &**part]);
-    Ok(arguments.concat(pieces)?.into())
+    // Charge first, so that memory cannot run out.
+    arguments.limit.charge(separator.len().saturating_mul(parts.len().saturating_sub(1)))?;
+    arguments.limit.charge(parts.iter().map(|part| part.len()).sum())?;
+    Ok(parts.join(&*separator).into())
 }
 
 /// A negative offset is counted from the end. A length of -1 means the rest of the text.
