@@ -100,17 +100,11 @@ impl ProviderLocks {
     /// or with duplicates differs from its sorted form. Differences in constraints alone do not
     /// count.
     pub fn is_outdated_by(&self, next: &Self) -> bool {
-        self.providers.len() != next.providers.len()
-            || self.providers.iter().any(|(addr, lock)| match next.providers.get(addr) {
-                Some(other) => lock.is_outdated_by(other),
-                None => true,
-            })
-    }
-}
-
-impl ProviderLock {
-    fn is_outdated_by(&self, next: &Self) -> bool {
-        self.version != next.version || !self.hashes.iter().eq(next.sorted_hashes())
+        let is_outdated = |(addr, lock): (&ProviderAddr, &Arc<ProviderLock>)| {
+            let Some(next) = next.providers.get(addr) else { return true };
+            lock.version != next.version || !lock.hashes.iter().eq(next.sorted_hashes())
+        };
+        self.providers.len() != next.providers.len() || self.providers.iter().any(is_outdated)
     }
 }
 

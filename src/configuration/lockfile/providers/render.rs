@@ -13,16 +13,18 @@ const HEADER_PREFIX: &str = "# This file is maintained automatically by ";
 impl ProviderLocks {
     /// The exact text that `tool` would write, with the other blocks as they were read.
     pub fn render(&self, tool: Tool) -> String {
-        self.render_with_header(header(tool))
+        self.render_for_command(&format!("{} init", tool.name()))
     }
 
     /// The text for a Terraform Stack, whose locks have no constraints.
     pub fn render_for_stack(&self) -> String {
-        self.render_with_header(header_of_command("terraform stacks providers lock"))
+        self.render_for_command("terraform stacks providers lock")
     }
 
-    fn render_with_header(&self, header: String) -> String {
-        let mut text = header + "\n# Manual edits may be lost in future updates.\n";
+    /// The text as `command` writes it, which names itself in the first line.
+    fn render_for_command(&self, command: &str) -> String {
+        let mut text = format!("{HEADER_PREFIX}\"{command}\".\n");
+        text.push_str("# Manual edits may be lost in future updates.\n");
         text.push_str(&self.other_blocks.before);
 
         for (addr, lock) in &self.providers {
@@ -34,15 +36,6 @@ impl ProviderLocks {
 
         text + &self.other_blocks.after
     }
-}
-
-/// The first line of the file.
-fn header(tool: Tool) -> String {
-    header_of_command(&format!("{} init", tool.name()))
-}
-
-fn header_of_command(command: &str) -> String {
-    format!("{HEADER_PREFIX}\"{command}\".")
 }
 
 /// The command that has written the file according to `line`, whatever the spacing around it.
