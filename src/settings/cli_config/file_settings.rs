@@ -70,57 +70,49 @@ impl Reader<'_> {
     /// Reads a top-level item. Names are case-insensitive.
     fn read_item(&mut self, item: &Item) -> Result<(), TypeError> {
         let name = item.keys[0].text.to_ascii_lowercase();
+        let is_lower_case = item.keys[0].text == name;
+
         match (name.as_str(), self.tool) {
-            ("host", _) => self.read_hosts(item),
-            ("credentials", _) => self.read_credentials(item),
-            ("credentials_helper", _) => self.read_helpers(item),
+            ("host", _) => self.read_hosts(item)?,
+            ("credentials", _) => self.read_credentials(item)?,
+            ("credentials_helper", _) => self.read_helpers(item)?,
             // Unlike all other names, these are case-sensitive in the tools.
-            ("provider_installation", _) if item.keys[0].text == name => {
+            ("provider_installation", _) if is_lower_case => {
                 let blocks = self.read_installations(item);
                 self.settings.provider_installations.extend(blocks);
-                Ok(())
             }
             // Read the OCI blocks for both tools, because `provender` also uses OCI registries for
             // Terraform.
-            ("oci_credentials", _) if item.keys[0].text == name => {
-                self.read_oci_credentials(item);
-                Ok(())
-            }
-            ("oci_default_credentials", _) if item.keys[0].text == name => {
-                self.read_oci_defaults(item);
-                Ok(())
-            }
-            ("plugin_cache_dir", _) => self.read_plugin_cache_dir(item),
+            ("oci_credentials", _) if is_lower_case => self.read_oci_credentials(item),
+            ("oci_default_credentials", _) if is_lower_case => self.read_oci_defaults(item),
+            ("plugin_cache_dir", _) => self.read_plugin_cache_dir(item)?,
             ("plugin_cache_may_break_dependency_lock_file", _) => {
-                let name = "plugin_cache_may_break_dependency_lock_file";
-                self.settings.plugin_cache_may_break_dependency_lock_file |= read_bool(name, item)?;
-                Ok(())
+                self.settings.plugin_cache_may_break_dependency_lock_file |=
+                    read_bool(&name, item)?;
             }
             ("disable_checkpoint" | "disable_checkpoint_signature", Tool::Terraform) => {
-                read_bool(&name, item).map(drop)
+                read_bool(&name, item)?;
             }
             ("registry_protocols", Tool::Tofu) => {
-                self.settings.unsupported.push(UnsupportedSetting {
-                    setting: TofuSetting::RegistryProtocols,
-                    location: self.location(item.position()),
-                });
-                Ok(())
+                self.add_unsupported(TofuSetting::RegistryProtocols, item)
             }
-            (name, _) if IGNORED_SETTINGS.contains(&name) => Ok(()),
+            (name, _) if IGNORED_SETTINGS.contains(&name) => {}
             (_, _) => {
                 let name = item.keys[0].text.clone();
                 self.warn(item.position(), CliConfigProblem::UnknownSetting { name });
-                Ok(())
             }
         }
+        Ok(())
+    }
+
+    pub(super) fn add_unsupported(&mut self, setting: TofuSetting, item: &Item) {
+        let location = self.location(item.position());
+        self.settings.unsupported.push(UnsupportedSetting { setting, location });
     }
 
     pub(super) fn warn(&mut self, position: Position, problem: impl Into<CliConfigProblem>) {
-        self.settings.warnings.push(CliConfigWarning {
-            file: self.file.to_owned(),
-            position: Some(position),
-            problem: problem.into(),
-        });
+        let warning = CliConfigWarning::at(self.location(position), problem);
+        self.settings.warnings.push(warning);
     }
 
     pub(super) fn location(&self, position: Position) -> SettingLocation {

@@ -21,7 +21,7 @@ use crate::cli_config::file_settings::Reader;
 use crate::cli_config::installation::{
     InstallationMethod, InstallationMethodKind, ProviderInstallation,
 };
-use crate::cli_config::setting::{TofuSetting, UnsupportedSetting};
+use crate::cli_config::setting::TofuSetting;
 use crate::cli_config::warning::InstallationProblem;
 use crate::hcl1::{Body, Dialect, Item, Value};
 
@@ -110,25 +110,19 @@ impl Reader<'_> {
         let arguments = BlockArguments { block: name, body };
         let (kind, known_arguments): (InstallationMethodKind, &[&str]) = match (name, self.tool) {
             ("direct", _) => (InstallationMethodKind::Direct, &["download_retry_count"]),
-            ("filesystem_mirror", _) => (
-                InstallationMethodKind::FilesystemMirror {
-                    path: arguments
-                        .non_empty_string("path")?
-                        .ok_or(InstallationProblem::NoPath)?
-                        .into(),
-                },
-                &["path"],
-            ),
-            ("network_mirror", tool) => (
-                InstallationMethodKind::NetworkMirror {
-                    url: parse_https_url(
-                        arguments.non_empty_string("url")?.ok_or(InstallationProblem::NoUrl)?,
-                    )?,
-                    trust_all_hashes: tool == Tool::Tofu
-                        && arguments.boolean("trust_all_hashes")?.unwrap_or_default(),
-                },
-                &["url", "trust_all_hashes", "download_retry_count"],
-            ),
+            ("filesystem_mirror", _) => {
+                let path =
+                    arguments.non_empty_string("path")?.ok_or(InstallationProblem::NoPath)?;
+                (InstallationMethodKind::FilesystemMirror { path: path.into() }, &["path"])
+            }
+            ("network_mirror", tool) => {
+                let url = arguments.non_empty_string("url")?.ok_or(InstallationProblem::NoUrl)?;
+                let url = parse_https_url(url)?;
+                let trust_all_hashes = tool == Tool::Tofu
+                    && arguments.boolean("trust_all_hashes")?.unwrap_or_default();
+                let kind = InstallationMethodKind::NetworkMirror { url, trust_all_hashes };
+                (kind, &["url", "trust_all_hashes", "download_retry_count"])
+            }
             ("oci_mirror", _) => (
                 InstallationMethodKind::OciMirror { template: self.read_template(&arguments)? },
                 &["repository_template"],
@@ -156,9 +150,7 @@ impl Reader<'_> {
             let is_known = known_arguments.contains(&name.as_str());
             let is_tofu_only = name == "download_retry_count";
             if is_tofu_only && is_known && self.tool == Tool::Tofu {
-                let location = self.location(item.position());
-                let setting = TofuSetting::DownloadRetryCount;
-                self.settings.unsupported.push(UnsupportedSetting { setting, location });
+                self.add_unsupported(TofuSetting::DownloadRetryCount, item);
             } else if !matches!(name.as_str(), "include" | "exclude")
                 && (!is_known || (is_tofu_only && self.tool == Tool::Terraform))
             {

@@ -287,16 +287,14 @@ impl<'e> ConfigLoader<'e> {
             .non_empty(environment::TF_PLUGIN_CACHE_MAY_BREAK_DEPENDENCY_LOCK_FILE)
             .is_some_and(|value| value != "0");
 
-        let helper = self.config.helpers.values().nth(1).map(|helper| helper.location.clone());
-        if let Some(location) = helper {
-            self.warn(&location.file, Some(location.position), CliConfigProblem::SeveralHelpers);
+        let CliConfig { helpers, provider_installations, warnings, .. } = &mut self.config;
+        if let Some(helper) = helpers.values().nth(1) {
+            let problem = CliConfigProblem::SeveralHelpers;
+            warnings.push(CliConfigWarning::at(helper.location.clone(), problem));
         }
-
-        let installation =
-            self.config.provider_installations.get(1).map(|block| block.location.clone());
-        if let Some(location) = installation {
+        if let Some(block) = provider_installations.get(1) {
             let problem = CliConfigProblem::SeveralProviderInstallations;
-            self.warn(&location.file, Some(location.position), problem);
+            warnings.push(CliConfigWarning::at(block.location.clone(), problem));
         }
 
         self.config

@@ -15,7 +15,7 @@ use crate::cli_config::decode::{
 };
 use crate::cli_config::file_settings::Reader;
 use crate::cli_config::setting::{
-    OciAuthMethod, OciBlock, OciCredentials, OciDefaults, OciSettings, SettingLocation,
+    OciAuthMethod, OciBlock, OciCredentials, OciDefaults, OciSettings,
 };
 use crate::cli_config::warning::CliConfigWarning;
 use crate::hcl1::{Dialect, Item};
@@ -32,14 +32,17 @@ impl OciBlock {
             Self::Credentials(label, block) => {
                 if settings.credentials.contains_key(&label) {
                     let reason = format!("an earlier block is also for `{label}`");
-                    return Some(warning(block.location, ignored(CREDENTIALS, reason)));
+                    return Some(CliConfigWarning::at(
+                        block.location,
+                        ignored(CREDENTIALS, reason),
+                    ));
                 }
                 settings.credentials.insert(label, block);
             }
             Self::Defaults(block) => {
                 if settings.defaults.is_some() {
                     let reason = "only one block is allowed across all files";
-                    return Some(warning(block.location, ignored(DEFAULTS, reason)));
+                    return Some(CliConfigWarning::at(block.location, ignored(DEFAULTS, reason)));
                 }
                 settings.defaults = Some(block);
             }
@@ -183,14 +186,6 @@ fn invalid_helper_message() -> String {
 
 fn ignored(name: &str, reason: impl Into<String>) -> IgnoredSetting {
     IgnoredSetting { name: name.to_owned(), reason: reason.into() }
-}
-
-fn warning(location: SettingLocation, problem: IgnoredSetting) -> CliConfigWarning {
-    CliConfigWarning {
-        file: location.file,
-        position: Some(location.position),
-        problem: problem.into(),
-    }
 }
 
 /// Whether `docker-credential-NAME` can be a program in `PATH`.

@@ -6,6 +6,7 @@ use provender_foundation::address::{OciNameError, ProviderAddrError, ProviderPat
 use provender_foundation::diagnostic::{Position, UserDisplay};
 
 use crate::cli_config::decode::IgnoredSetting;
+use crate::cli_config::setting::SettingLocation;
 
 /// A problem with its location. Never contains a token.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -15,6 +16,12 @@ pub struct CliConfigWarning {
     pub(crate) position: Option<Position>,
     /// Displays as the message, without the location.
     pub problem: CliConfigProblem,
+}
+
+impl CliConfigWarning {
+    pub(super) fn at(location: SettingLocation, problem: impl Into<CliConfigProblem>) -> Self {
+        Self { file: location.file, position: Some(location.position), problem: problem.into() }
+    }
 }
 
 impl std::fmt::Display for CliConfigWarning {
