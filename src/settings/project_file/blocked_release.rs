@@ -34,45 +34,29 @@ pub(super) enum Remedy {
     /// All versions are denied, so only an `allow` block helps.
     Exception,
     /// The block may or may not mean this release.
-    AddHost(MissingHost),
+    AddHost {
+        message: String,
+        hint: String,
+    },
     /// The block may match the source, whose URL has several readings. The text says so.
     UnambiguousUrl(String),
 }
 
-/// A `deny` block without a host, whose address is also that of a package on a private host, or that
-/// of a module without its target system.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
-#[error(
-    "`deny \"{label}\"` is ambiguous, because it has no host and `{address}` is in use ({location})"
-)]
-pub(super) struct MissingHost {
-    label: String,
-    location: String,
-    /// The address of the package in use.
-    address: String,
-    /// The `@` and the versions in the label, or nothing.
-    versions: String,
-}
+impl Remedy {
+    /// For a `deny` block of `file` without a host, whose label also fits the `address` in use: that of
+    /// a package on a private host, or of a module with its target system.
+    pub(super) fn add_host(file: &str, rule: &Rule, address: &str) -> Self {
+        let Rule { label, line, .. } = rule;
+        let message = format!(
+            "`deny \"{label}\"` is ambiguous, because it has no host and `{address}` is in use ({file}:{line})"
+        );
 
-impl MissingHost {
-    pub(super) fn new(file: &str, rule: &Rule, address: String) -> Self {
-        Self {
-            label: rule.label.clone(),
-            location: format!("{file}:{}", rule.line),
-            address,
-            versions: rule.versions().map(|versions| format!("@{versions}")).unwrap_or_default(),
-        }
-    }
-}
-
-impl Classify for MissingHost {
-    fn classify(&self) -> Classification {
-        let Self { label, address, versions, .. } = self;
+        let versions = rule.versions().map(|versions| format!("@{versions}")).unwrap_or_default();
         let [terraform, tofu] = [Tool::Terraform, Tool::Tofu].map(Tool::default_host);
-
-        ErrorKind::Usage.hint(format!(
+        let hint = format!(
             "write `deny \"{address}{versions}\" {{}}` for that package, or `deny \"{terraform}/{label}\" {{}}` and `deny \"{tofu}/{label}\" {{}}` for the public one"
-        ))
+        );
+        Self::AddHost { message, hint }
     }
 }
 
@@ -126,7 +110,7 @@ impl BlockedRelease {
     /// Whether it is unclear if the `deny` block means this release. No command may then decide
     /// that, not even by selecting another version.
     pub fn is_ambiguous(&self) -> bool {
-        matches!(self.remedy, Remedy::AddHost(_))
+        matches!(self.remedy, Remedy::AddHost { .. })
     }
 
     /// Whether `other` refuses the same release for the same reason.
@@ -180,8 +164,9 @@ pub fn format_utc_minute(time: Timestamp) -> String {
 impl fmt::Display for BlockedRelease {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.remedy {
-            Remedy::AddHost(block) => block.fmt(f),
-            Remedy::UnambiguousUrl(message) => f.write_str(message),
+            Remedy::AddHost { message, .. } | Remedy::UnambiguousUrl(message) => {
+                f.write_str(message)
+            }
             Remedy::OtherVersion | Remedy::Exception => {
                 write!(f, "{} is {}", self.name, self.reason)
             }
@@ -196,8 +181,8 @@ const MAX_NAMED_REQUESTERS: usize = 3;
 
 impl Classify for BlockedRelease {
     fn classify(&self) -> Classification {
-        if let Remedy::AddHost(block) = &self.remedy {
-            return block.classify();
+        if let Remedy::AddHost { hint, .. } = &self.remedy {
+            return ErrorKind::Usage.hint(hint.clone());
         }
 
         let kind = if self.is_denied() { ErrorKind::Denied } else { ErrorKind::NotFound };

@@ -11,9 +11,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::{ModuleVersion, Version, VersionTag};
 
 use crate::project_file::age_rules::{AgeLimit, AgeRules};
-use crate::project_file::blocked_release::{
-    BlockReason, BlockedRelease, IN_THIS_MIRROR, MissingHost, Remedy,
-};
+use crate::project_file::blocked_release::{BlockReason, BlockedRelease, IN_THIS_MIRROR, Remedy};
 use crate::project_file::release_pattern::{DirectSources, KnownProviders, ReleasePattern};
 use crate::project_file::rule::{Rule, RuleAction, may_be_denied};
 use crate::project_file::source_pattern::SourcePattern;
@@ -147,7 +145,7 @@ impl ReleaseRules {
             (_, Some(host)) => format!("{host}/{}", rule.address().escape_debug()),
             (_, None) => real.address(),
         };
-        let remedy = Remedy::AddHost(MissingHost::new(&file.file, rule, address));
+        let remedy = Remedy::add_host(&file.file, rule, &address);
         Err(BlockedRelease::new(release.clone(), file.denied_by(rule)).with_remedy(remedy))
     }
 
