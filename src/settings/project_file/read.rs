@@ -53,29 +53,25 @@ impl ProjectFile {
     /// Fails if the text has invalid syntax or values, a merge conflict, or an unknown block or
     /// argument.
     pub fn parse(text: &str, path: &str) -> Result<Self, HclFileError> {
-        read_hcl_file(
-            text,
-            "resolve the conflict by keeping one side or both".into(),
-            |body, problems| {
-                let rules = ReleaseRules { file: path.to_owned(), ..ReleaseRules::default() };
-                let mut reader = ProjectReader { file: Self::default(), rules, problems };
+        let conflict_hint = "resolve the conflict by keeping one side or both";
+        read_hcl_file(text, conflict_hint.into(), |body, problems| {
+            let rules = ReleaseRules { file: path.to_owned(), ..ReleaseRules::default() };
+            let mut reader = ProjectReader { file: Self { rules, ..Self::default() }, problems };
 
-                for argument in &body.attributes {
-                    reader.read_argument(argument);
-                }
-                for block in &body.blocks {
-                    reader.read_block(block);
-                }
+            for argument in &body.attributes {
+                reader.read_argument(argument);
+            }
+            for block in &body.blocks {
+                reader.read_block(block);
+            }
 
-                Self { rules: reader.rules, ..reader.file }
-            },
-        )
+            reader.file
+        })
     }
 }
 
 struct ProjectReader<'r> {
     file: ProjectFile,
-    rules: ReleaseRules,
     problems: &'r mut HclDecoder,
 }
 
@@ -104,7 +100,8 @@ impl<C> PackageArguments<C> {
 
 impl ProjectReader<'_> {
     fn read_argument(&mut self, argument: &Attribute<'_>) {
-        let Self { file, rules, problems, .. } = self;
+        let Self { file, problems } = self;
+        let rules = &mut file.rules;
         match argument.name {
             "tool" => file.tool = problems.decode_value(argument, parse::<Tool>),
             "platforms" => {
@@ -181,12 +178,8 @@ impl ProjectReader<'_> {
 
         if let Some(min_age) = arguments.min_age {
             let releases = releases(pattern.clone(), C::default());
-            self.rules.age.min_age_overrides.push(AgeOverride {
-                releases,
-                sources: None,
-                is_exact,
-                min_age,
-            });
+            let age = AgeOverride { releases, sources: None, is_exact, min_age };
+            self.file.rules.age.min_age_overrides.push(age);
         }
         if !arguments.is_mirror_entry() {
             return None;
@@ -218,7 +211,8 @@ impl ProjectReader<'_> {
             }
         };
         let is_exact = !block.labels.iter().any(|label| label.contains('*'));
-        self.rules.age.min_age_overrides.push(AgeOverride { releases, sources, is_exact, min_age });
+        let age = AgeOverride { releases, sources, is_exact, min_age };
+        self.file.rules.age.min_age_overrides.push(age);
     }
 
     fn add_pattern(
@@ -295,7 +289,7 @@ impl ProjectReader<'_> {
             }
 
             let line = self.problems.line(block.offset);
-            self.rules.rules.push(Rule { action, releases, sources, reason, label, line });
+            self.file.rules.rules.push(Rule { action, releases, sources, reason, label, line });
         }
     }
 
