@@ -82,8 +82,11 @@ impl UpgradeArgs {
         let rest = self.from.len().min(1)..;
         self.addresses.extend(self.from.extract_if(rest, |word| !base.join(word).is_dir()));
 
-        let has_selection = self.roots.recursive || !self.roots.root.is_empty();
-        let Some(dir) = self.from.get(1).filter(|_| !has_selection) else { return Ok(()) };
+        if self.roots.recursive || !self.roots.root.is_empty() {
+            return Ok(());
+        }
+
+        let Some(dir) = self.from.get(1) else { return Ok(()) };
         Err(ErrorKind::Usage
             .error(format!("`{dir}` after `--from` could be a source or a target"))
             .hint(format!("to upgrade it, pass it as {}", shell::option("--root", dir)))
