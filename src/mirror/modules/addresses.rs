@@ -237,7 +237,7 @@ impl NamedModuleWalk<'_, '_> {
         let hint = if is_broken && !is_too_new { tree.deny_hint() } else { None };
 
         let outcome = self.outcome(job, Action::Failed);
-        let failed = (outcome.clone(), job.call.clone(), job.version.clone());
+        let failed = (outcome.subject(), job.call.clone(), job.version.clone());
         self.run.results.failed_calls.push(failed);
 
         self.run.results.outcomes.push(outcome.failed(error.with_hints(hint)));

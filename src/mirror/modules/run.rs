@@ -17,7 +17,7 @@ use provender_packages::module::{
     VersionListingMirror,
 };
 use provender_packages::provider::ProviderRequirement;
-use provender_packages::report::{ModuleOutcome, Reporter};
+use provender_packages::report::{FindingSubject, ModuleOutcome, Reporter};
 use provender_project::{
     CachedPackageLoader, CallPackage, LoadedPackage, ModuleReadMode, ModuleReadOptions, NamedRoot,
     PackageLoader, RequiredPackages, find_required_packages,
@@ -41,8 +41,8 @@ pub(crate) struct MirroredModules {
     pub(crate) unselected: Vec<(ModuleMirrorRequirement, Diagnostic)>,
     /// The modules that a pattern has matched, but of which no version is mirrored.
     pub(crate) skipped: OmittedPackages,
-    /// The failed `outcomes` of named modules, each with its call and the selected version.
-    pub(crate) failed_calls: Vec<(ModuleOutcome, UnresolvedCall, Option<ModuleVersion>)>,
+    /// The subjects of the failed `outcomes` of named modules, each with its call and the selected version.
+    pub(crate) failed_calls: Vec<(FindingSubject, UnresolvedCall, Option<ModuleVersion>)>,
     /// The providers that are required by modules which were requested by address.
     pub(crate) providers: Vec<ProviderRequirement>,
     /// The catalog entries of all module packages that the run needs.

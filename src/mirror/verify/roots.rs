@@ -156,9 +156,9 @@ impl CheckedRequirements {
         statuses: &CandidateStatuses<'_>,
     ) {
         let mut denied = BTreeSet::new();
-        for (outcome, call, version) in &modules.failed_calls {
-            if statuses.report_denied_call(call, version.as_ref()).await {
-                denied.insert(outcome.subject());
+        for (subject, call, version) in modules.failed_calls {
+            if statuses.report_denied_call(&call, version.as_ref()).await {
+                denied.insert(subject);
             }
         }
 
