@@ -68,7 +68,7 @@ pub use store::open::{
 };
 pub use store::read_only::{CatalogSnapshot, ReadOnlyMirror};
 pub use store::serving::Quota;
-pub use transfer::{
+pub use transfer::commands::{
     CopyRequest, DigestCheck, ExportReport, ExportRequest, ImportRequest, ReceiptReport,
     ReceiptRequest, copy, export, import, receipt,
 };

@@ -85,7 +85,6 @@ pub struct MatchCount {
 }
 
 /// The packages with one omission reason, which take one line of a report.
-#[derive(Debug)]
 pub struct OmissionGroup<'r> {
     pub reason: OmissionReason,
     /// The packages, each with the reason of its denial, or the time until which it is held back.

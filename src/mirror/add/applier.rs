@@ -29,7 +29,6 @@ use crate::{
 };
 
 /// Applies the rules before and after a run of `mirror`.
-#[derive(Debug)]
 pub(crate) struct PolicyApplier {
     mirror: Mirror,
     git: Option<GitClient>,

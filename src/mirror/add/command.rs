@@ -41,7 +41,6 @@ use crate::{
 
 /// The arguments of `provender mirror`: which packages to add to which mirror. The package source
 /// and the platforms come from the settings of the run.
-#[derive(Debug)]
 pub struct AddRequest<'a> {
     pub destination: Destination<'a>,
     pub targets: MirrorTargets<'a>,

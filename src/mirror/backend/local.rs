@@ -116,7 +116,6 @@ const MAX_BUFFERS: usize = 3;
 
 /// Reads a range of a file in order. Only data that is not in the page cache needs the blocking
 /// pool.
-#[derive(Debug)]
 pub(super) struct ChunkReader {
     file: Arc<File>,
     unread: Range<u64>,

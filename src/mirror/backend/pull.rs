@@ -93,7 +93,6 @@ const MAX_PULL_REQUESTS: usize = 600;
 const MAX_REASON_LEN: usize = 500;
 
 /// Asks a pull-through server to fetch packages that are missing from one catalog.
-#[derive(Debug)]
 pub(crate) struct PullClient<'a> {
     pub(crate) server: &'a HttpBackend,
     pub(crate) catalog: &'a CatalogId,

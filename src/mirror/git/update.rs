@@ -547,7 +547,6 @@ fn is_encrypted(url: &str) -> bool {
 }
 
 /// The result of merging the origin's refs into a mirrored repository.
-#[derive(Debug)]
 struct RefUpdate {
     new: Repository,
     /// The objects that must be kept, but may no longer be reachable from any ref.

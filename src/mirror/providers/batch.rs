@@ -44,7 +44,6 @@ pub(super) struct PendingPackage {
 }
 
 /// The changes of one run to the catalog of one provider.
-#[derive(Debug)]
 pub(super) struct CatalogBatch {
     snapshot: CatalogSnapshot,
     requests: RequestedEntries,

@@ -15,7 +15,6 @@ use crate::prune::needed::{PackagesToKeep, is_module};
 use crate::{Catalog, CatalogId, Entry, EntryId, EntryOrigin, Status};
 
 /// The rules by which `mirror prune` decides which catalog entries to keep.
-#[derive(Debug)]
 pub(super) struct Retention {
     pub(crate) needed: PackagesToKeep,
     /// How long an entry is needed after a run of `mirror` has requested it.

@@ -176,9 +176,7 @@ impl Mirror {
         let evicted = catalog.evicted_entries().flat_map(|entry| entry.files(&catalog.id));
         Ok(evicted.filter(exists).collect())
     }
-}
 
-impl Mirror {
     /// Checks that the mirror can be read at this moment.
     ///
     /// Fails if the storage cannot be listed, or if its directory is gone.
@@ -206,26 +204,7 @@ impl Mirror {
             result => Ok(result?),
         }
     }
-}
 
-fn list_top_dirs(root: &Path) -> Result<(), DiskError> {
-    if fs::file_names(root)?.iter().any(|name| name == CATALOGS_DIR) {
-        fs::file_names(&root.join(CATALOGS_DIR))?;
-    }
-    Ok(())
-}
-
-fn write_to_top_dirs(root: &ConfinedPath) -> Result<(), DiskError> {
-    let catalogs = root.join(CATALOGS_DIR);
-    TempFile::create_beside(&catalogs)?;
-
-    if catalogs.checked_exists()? {
-        TempFile::create_beside(&catalogs.join("probe"))?;
-    }
-    Ok(())
-}
-
-impl Mirror {
     /// Sets [`Catalog::host_has_other_services`] for the providers and modules of `hosts`.
     ///
     /// Fails if the catalogs cannot be listed, read or updated.
@@ -252,4 +231,21 @@ impl Mirror {
 
         Ok(())
     }
+}
+
+fn list_top_dirs(root: &Path) -> Result<(), DiskError> {
+    if fs::file_names(root)?.iter().any(|name| name == CATALOGS_DIR) {
+        fs::file_names(&root.join(CATALOGS_DIR))?;
+    }
+    Ok(())
+}
+
+fn write_to_top_dirs(root: &ConfinedPath) -> Result<(), DiskError> {
+    let catalogs = root.join(CATALOGS_DIR);
+    TempFile::create_beside(&catalogs)?;
+
+    if catalogs.checked_exists()? {
+        TempFile::create_beside(&catalogs.join("probe"))?;
+    }
+    Ok(())
 }

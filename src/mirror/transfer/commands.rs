@@ -38,7 +38,6 @@ const PRUNED_HINT: &str = "to restore what only this mirror has pruned, export w
 const DIGEST_HINT: &str = "pass the digest that `mirror export` printed with `--digest sha256:…`; carry it separately from the file";
 
 /// Which mirror `mirror receipt` describes, and where the receipt goes.
-#[derive(Debug)]
 pub struct ReceiptRequest<'a> {
     pub mirror: Option<&'a str>,
     /// The file to write; `None` to return the receipt in the report.
@@ -78,7 +77,6 @@ pub async fn receipt(
 }
 
 /// Which mirror `mirror export` packs, into which file, and what it may leave out.
-#[derive(Debug)]
 pub struct ExportRequest<'a> {
     pub mirror: Option<&'a str>,
     pub file: &'a Path,
@@ -269,7 +267,6 @@ async fn open_export(
 }
 
 /// The arguments of `mirror copy`. The source mirror comes from the settings of the run.
-#[derive(Debug)]
 pub struct CopyRequest<'a> {
     pub destination: Destination<'a>,
     /// Whether to take every platform instead of the configured platforms.

@@ -61,7 +61,6 @@ pub(super) struct ExportWriter {
 }
 
 /// An export whose members were found and hashed.
-#[derive(Debug)]
 pub(crate) struct ExportFile {
     path: PathBuf,
     /// The SHA-256 of the whole file.

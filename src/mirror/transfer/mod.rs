@@ -6,15 +6,11 @@
 //! - `import` verifies such a file, or another mirror, and adds it. What that changes at the destination
 //!   is a rule of the catalog: [`crate::catalog::transfer`].
 
-mod commands;
+pub(super) mod commands;
 mod export;
 mod export_file;
 mod import;
 mod receipt;
 mod source;
 
-pub use commands::{
-    CopyRequest, DigestCheck, ExportReport, ExportRequest, ImportRequest, ReceiptReport,
-    ReceiptRequest, copy, export, import, receipt,
-};
 pub use receipt::Receipt;

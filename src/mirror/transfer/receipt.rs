@@ -79,7 +79,6 @@ impl Receipt {
     }
 
     /// Serializes the receipt as one line of JSON.
-    #[expect(clippy::missing_panics_doc, reason = "every receipt can be written as JSON")]
     pub fn render(&self) -> String {
         serde_json::to_string(self).expect("texts and numbers make JSON") + "\n"
     }

@@ -446,7 +446,6 @@ fn trust_finding_kind(error: &TrustError) -> FindingKind {
 }
 
 /// The problems of one catalog and its files.
-#[derive(Debug)]
 pub struct CatalogDamage {
     pub findings: Vec<Finding>,
     /// Why packages could not be read.

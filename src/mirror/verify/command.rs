@@ -34,7 +34,6 @@ use crate::{
 };
 
 /// Which mirror `mirror verify` checks, against what, and whether it repairs it.
-#[derive(Debug)]
 pub struct VerifyRequest<'a> {
     /// The location of the mirror; `None` to use the configured mirror.
     pub mirror: Option<&'a str>,

@@ -33,7 +33,6 @@ const INDEX_FILE: &str = "index.json";
 /// A scan finds the packages that another program, such as `terraform providers mirror`, has added.
 /// [`Mirror::scan`] creates it from listings and index files. Scanning writes nothing and opens no
 /// archive, so no package in a scan is verified yet.
-#[derive(Debug)]
 pub(crate) struct MirrorScan {
     pub(crate) addr: ProviderAddr,
     /// The catalog that the files were compared with.
@@ -62,7 +61,6 @@ pub(crate) struct MirrorScan {
 }
 
 /// An index file that cannot be parsed, and that the catalog cannot replace.
-#[derive(Debug)]
 pub(crate) struct InvalidIndex {
     pub(crate) subject: FindingSubject,
     /// The path of the index file, as messages show it.

@@ -151,6 +151,67 @@ impl Mirror {
 
         Ok(packages.into_values().collect())
     }
+
+    /// The archive of a package on this machine's disk. An unpacked one is packed in `temp_dir`.
+    ///
+    /// Fails if the package has a symlink, or cannot be read or packed.
+    pub(crate) async fn fetch_unindexed(
+        &self,
+        package: &UnindexedPackage,
+        temp_dir: &Path,
+    ) -> Result<LocalCopy, Diagnostic> {
+        let UnindexedPackage { id, layout, path, files, link } = package;
+        if let Some(link) = link {
+            return Err(link_error(&self.backend().display_path(link)));
+        }
+        if *layout == Layout::Packed {
+            return self
+                .backend()
+                .fetch(&PackageFile::unread(id, path.clone(), package.size()))
+                .await;
+        }
+
+        self.check_packable(package).await?;
+
+        let mut copies = Vec::new();
+        for (name, (file, size)) in package.names().zip(files) {
+            let copy = self.backend().fetch(&PackageFile::unread(id, file.clone(), *size)).await?;
+            copies.push((name.to_owned(), copy));
+        }
+
+        let ty = id.addr.ty().to_owned();
+        let temp_dir = temp_dir.to_owned();
+        run_cpu_bound(move || {
+            let dir = TempDir::create_scratch_in(&temp_dir)?;
+            let archive = dir.path().unchecked().join("package.zip");
+            write_archive(&archive, &copies, &ty)?;
+            Ok(LocalCopy::from_copy(archive, dir))
+        })
+        .await
+    }
+
+    async fn check_packable(&self, package: &UnindexedPackage) -> Result<(), Diagnostic> {
+        if package.size() > MAX_PACKAGE_LEN {
+            return Err(self.invalid_package(package, "it is too large"));
+        }
+
+        // Count the files on disk, because a listing skips names that are invalid in a mirror.
+        // Packing without such a file would change the `h1:` hash.
+        let Some(root) = self.backend().local_dir() else { return Ok(()) };
+        let dir = root.join(&package.path);
+        if run_blocking(move || count_files(&dir)).await? != package.files.len() {
+            return Err(self.invalid_package(package, "one of its files has an invalid name"));
+        }
+
+        Ok(())
+    }
+
+    pub(crate) fn invalid_package(&self, package: &UnindexedPackage, reason: &str) -> Diagnostic {
+        let path = self.backend().display_path(&package.path);
+        ErrorKind::Verification
+            .error(format!("`{path}` is not a valid package: {reason}"))
+            .hint("correct it, or move it out of the mirror")
+    }
 }
 
 impl UnindexedPackage {
@@ -243,69 +304,6 @@ impl MirrorScan {
     /// Whether the catalog has the publisher's SHA256SUMS for `version`.
     pub(crate) fn has_checksums(&self, version: &Version) -> bool {
         self.snapshot.catalog.release(version).is_some_and(ProviderRelease::has_checksums)
-    }
-}
-
-impl Mirror {
-    /// The archive of a package on this machine's disk. An unpacked one is packed in `temp_dir`.
-    ///
-    /// Fails if the package has a symlink, or cannot be read or packed.
-    pub(crate) async fn fetch_unindexed(
-        &self,
-        package: &UnindexedPackage,
-        temp_dir: &Path,
-    ) -> Result<LocalCopy, Diagnostic> {
-        let UnindexedPackage { id, layout, path, files, link } = package;
-        if let Some(link) = link {
-            return Err(link_error(&self.backend().display_path(link)));
-        }
-        if *layout == Layout::Packed {
-            return self
-                .backend()
-                .fetch(&PackageFile::unread(id, path.clone(), package.size()))
-                .await;
-        }
-
-        self.check_packable(package).await?;
-
-        let mut copies = Vec::new();
-        for (name, (file, size)) in package.names().zip(files) {
-            let copy = self.backend().fetch(&PackageFile::unread(id, file.clone(), *size)).await?;
-            copies.push((name.to_owned(), copy));
-        }
-
-        let ty = id.addr.ty().to_owned();
-        let temp_dir = temp_dir.to_owned();
-        run_cpu_bound(move || {
-            let dir = TempDir::create_scratch_in(&temp_dir)?;
-            let archive = dir.path().unchecked().join("package.zip");
-            write_archive(&archive, &copies, &ty)?;
-            Ok(LocalCopy::from_copy(archive, dir))
-        })
-        .await
-    }
-
-    async fn check_packable(&self, package: &UnindexedPackage) -> Result<(), Diagnostic> {
-        if package.size() > MAX_PACKAGE_LEN {
-            return Err(self.invalid_package(package, "it is too large"));
-        }
-
-        // Count the files on disk, because a listing skips names that are invalid in a mirror.
-        // Packing without such a file would change the `h1:` hash.
-        let Some(root) = self.backend().local_dir() else { return Ok(()) };
-        let dir = root.join(&package.path);
-        if run_blocking(move || count_files(&dir)).await? != package.files.len() {
-            return Err(self.invalid_package(package, "one of its files has an invalid name"));
-        }
-
-        Ok(())
-    }
-
-    pub(crate) fn invalid_package(&self, package: &UnindexedPackage, reason: &str) -> Diagnostic {
-        let path = self.backend().display_path(&package.path);
-        ErrorKind::Verification
-            .error(format!("`{path}` is not a valid package: {reason}"))
-            .hint("correct it, or move it out of the mirror")
     }
 }
 
