@@ -98,22 +98,16 @@ impl Listing {
     /// Adds an entry. If it is listed, its packages count in the summary with `action`.
     pub(super) fn add(&mut self, catalog: &Catalog, entry: &Entry, action: Action) {
         let listed = ListedEntry::new(catalog, entry);
-        if !entry.status().is_listed() {
-            self.entries.push(listed);
-            return;
-        }
 
         match (&catalog.id, entry.contents()) {
+            _ if !entry.status().is_listed() => {}
             (CatalogId::Provider(addr), EntryContents::Provider(release)) => {
-                self.summary.packages.extend(release.packages.iter().map(|(platform, package)| {
+                for (platform, package) in &release.packages {
                     let id = release.package_id(addr, platform);
-                    PackageOutcome::new(
-                        id,
-                        action,
-                        Some(package.verdict.clone()),
-                        Some(package.size),
-                    )
-                }));
+                    let verdict = Some(package.verdict.clone());
+                    let outcome = PackageOutcome::new(id, action, verdict, Some(package.size));
+                    self.summary.packages.push(outcome);
+                }
             }
             _ => self.summary.modules.push(ModuleOutcome {
                 version: listed.version.clone(),

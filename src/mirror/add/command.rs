@@ -162,9 +162,8 @@ impl AddRequest<'_> {
         for group in &all.groups {
             group.context.policy().hide_warnings();
             group.context.policy().set_recorded_rules(policy.recorded.all().cloned().collect());
-            required.push(
-                Box::pin(self.store_modules(group, from.as_ref(), mirror, &mut update)).await?,
-            );
+            let storing = self.store_modules(group, from.as_ref(), mirror, &mut update);
+            required.push(Box::pin(storing).await?);
         }
 
         let all_in_run: Vec<_> =
@@ -402,9 +401,8 @@ fn report_modules(
 
     let mut summary = Summary::default();
     summary.failures.extend(requirements.unresolved_errors(options));
-    summary
-        .failures
-        .extend(requirements.modules.unselected.drain(..).map(|(_, error)| with_hints(error)));
+    let unselected = requirements.modules.unselected.drain(..);
+    summary.failures.extend(unselected.map(|(_, error)| with_hints(error)));
     summary.failures.append(&mut requirements.modules.failures);
     summary.modules.append(&mut requirements.modules.outcomes);
 

@@ -68,10 +68,8 @@ fn find_obstacle(
     let host = match source {
         ModuleSource::Registry(module) => module.addr.hostname().for_comparison(),
         ModuleSource::Remote(_) if !is_served_by_git(source) => {
-            return Some((
-                "it is neither a git repository nor a `tfr:///` source".into(),
-                use_git(),
-            ));
+            let reason = "it is neither a git repository nor a `tfr:///` source";
+            return Some((reason.into(), use_git()));
         }
         ModuleSource::Remote(_) | ModuleSource::Local(_) => return None,
     };
@@ -90,10 +88,8 @@ fn find_obstacle(
         Some((reason, vec![edit.into()]))
     } else if Tool::ALL.iter().any(|other| host == other.default_host()) {
         let meaning = format!("{edit}, which means `{}` for `{tool}`", tool.default_host());
-        Some((
-            reason,
-            vec![hint!("{meaning}; then run ", Suggestion::lock(), " and update the mirror")],
-        ))
+        let hint = hint!("{meaning}; then run ", Suggestion::lock(), " and update the mirror");
+        Some((reason, vec![hint]))
     } else {
         (!has_server).then(|| (reason, use_git()))
     }

@@ -212,12 +212,10 @@ impl BucketStore {
     /// (facts/serving 4.2).
     async fn probe(&self) -> Result<bool, Diagnostic> {
         let path = MirrorPath::catalogs_dir().join(PROBE_FILE);
+        let key = self.key(&path)?;
 
         for _ in 0..2 {
-            match self
-                .put_bytes(&self.key(&path)?, Vec::new(), PutMode::Create, CACHE_CATALOG)
-                .await
-            {
+            match self.put_bytes(&key, Vec::new(), PutMode::Create, CACHE_CATALOG).await {
                 Ok(_) => {}
                 Err(error) if is_conflict(&error) => return Ok(true),
                 Err(error) if is_not_implemented(&error) => break,

@@ -123,11 +123,8 @@ impl Storage for DirectoryStore {
         };
 
         self.with_file(dir, |dir| {
-            if dir.checked_exists()? {
-                list_dir(dir.unchecked())
-            } else {
-                Ok(DirListing::default())
-            }
+            let exists = dir.checked_exists()?;
+            if exists { list_dir(dir.unchecked()) } else { Ok(DirListing::default()) }
         })
         .await
     }
@@ -339,9 +336,8 @@ impl FileStore for DirectoryStore {
     async fn file_size(&self, path: &MirrorPath) -> Result<Option<u64>, Diagnostic> {
         self.with_file(path, |path| {
             path.check_no_symlink_parents()?;
-            Ok(metadata(path.unchecked())?
-                .filter(std::fs::Metadata::is_file)
-                .map(|metadata| metadata.len()))
+            let file = metadata(path.unchecked())?.filter(std::fs::Metadata::is_file);
+            Ok(file.map(|metadata| metadata.len()))
         })
         .await
     }
@@ -472,11 +468,8 @@ fn write_successor(path: &ConfinedPath, bytes: &[u8]) -> Result<TempFile, DiskEr
 fn remove(path: &ConfinedPath) -> Result<(), DiskError> {
     if metadata(path.unchecked())?.is_some_and(|metadata| metadata.is_dir()) {
         let trash = TempDir::create_beside(path)?;
-        unless_missing(fs::move_into_place(
-            path,
-            &trash.path().join("removed"),
-            Durability::Unsynced,
-        ))?;
+        let target = trash.path().join("removed");
+        unless_missing(fs::move_into_place(path, &target, Durability::Unsynced))?;
     } else {
         fs::remove_dir_all(path)?;
     }

@@ -61,10 +61,10 @@ impl MirrorModuleReader {
 
         let id = archive_id(source).ok_or_else(source_errors::bad_url)?;
         let catalog = self.mirror.read(&id).await?.catalog;
-        self.require_listed(&catalog, &source.redacted().to_string())?;
-        let (package, file) = catalog
-            .module_package(&EntryId::Source)
-            .ok_or_else(|| self.not_mirrored(&source.redacted().to_string()))?;
+        let name = source.redacted().to_string();
+        self.require_listed(&catalog, &name)?;
+        let (package, file) =
+            catalog.module_package(&EntryId::Source).ok_or_else(|| self.not_mirrored(&name))?;
 
         unpack_package(&self.mirror, &file, Some(source), dest, &self.downloader).await?;
         Ok(ModuleDownload::Files(package.identity()))
@@ -78,9 +78,8 @@ impl MirrorModuleReader {
         self.require_listed(&catalog, &name)?;
 
         let stored = catalog.repository();
-        let mut refs = stored
-            .map(|stored| Refs::new(&stored.refs, stored.head.as_deref()))
-            .unwrap_or_default();
+        let refs = stored.map(|stored| Refs::new(&stored.refs, stored.head.as_deref()));
+        let mut refs = refs.unwrap_or_default();
 
         if source.git_ref().is_alias() && !refs.is_branch(source) {
             let mut slot = self.copies.lock(&id).await;
@@ -174,9 +173,8 @@ impl MirrorModuleReader {
             CommitLookup::NoSuchRef => {
                 let reference = source.reference.as_deref().unwrap_or("HEAD");
                 let hints = Diagnostic::from(no_such_ref_error(source)).hints();
-                return Err(self
-                    .not_mirrored(&format!("{name}?ref={reference}"))
-                    .with_hints(hints));
+                let error = self.not_mirrored(&format!("{name}?ref={reference}"));
+                return Err(error.with_hints(hints));
             }
         };
 

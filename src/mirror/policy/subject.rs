@@ -65,11 +65,8 @@ impl Subject {
     /// Whether an `allow` block decides that is specific enough to end a wait or a deprecation.
     pub fn is_exempt(&self, rules: &ReleaseRules) -> bool {
         let is_ref = matches!(self.names.first(), Some(Release::Git(_)));
-        self.rule(rules).is_some_and(if is_ref {
-            Rule::allows_tag_of_any_age
-        } else {
-            Rule::allows_any_age
-        })
+        let is_specific = if is_ref { Rule::allows_tag_of_any_age } else { Rule::allows_any_age };
+        self.rule(rules).is_some_and(is_specific)
     }
 
     /// The reason of the last `deprecate` block that matches.

@@ -371,12 +371,10 @@ impl ProviderMirrorRun<'_> {
             && trust.named.fingerprints(&job.id.addr).is_empty();
         if !may_stay && options.overwrite == Overwrite::Replace {
             let platforms: Vec<_> = release.packages.keys().map(Platform::to_string).collect();
+            let option = shell::option("--platform", platforms.join(","));
             return Err(ErrorKind::Verification
                 .error("the mirror's other platforms of this version would stay unsigned")
-                .hint(format!(
-                    "to sign them all, add {}",
-                    shell::option("--platform", platforms.join(","))
-                )));
+                .hint(format!("to sign them all, add {option}")));
         }
 
         Ok(may_stay)
@@ -473,16 +471,14 @@ fn addition(
         reported,
     });
 
+    let separate_platforms = meta.shasums().map(|sums| sums.separate_platforms.clone());
     PendingPackage {
         id,
         package,
         released: None,
         protocols: meta.protocols.clone(),
         checksums: checksums.map(Arc::new),
-        separate_platforms: meta
-            .shasums()
-            .map(|sums| sums.separate_platforms.clone())
-            .unwrap_or_default(),
+        separate_platforms: separate_platforms.unwrap_or_default(),
         key,
     }
 }

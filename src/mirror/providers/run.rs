@@ -209,10 +209,8 @@ impl MirrorProviderWriter<'_> {
                     && stored.catalog.is_later_twin(&entry)
                     && resolution.optional.contains(&(id.addr.clone(), id.version.clone()));
                 if is_skipped {
-                    omitted.omit(
-                        PackageName::for_entry(&stored.catalog, &entry),
-                        OmissionReason::Twin,
-                    );
+                    let name = PackageName::for_entry(&stored.catalog, &entry);
+                    omitted.omit(name, OmissionReason::Twin);
                 }
                 !is_skipped
             });

@@ -64,10 +64,8 @@ pub(crate) async fn separate_platforms(
 ) -> SeparatePlatforms {
     let Some(sums) = meta.shasums() else { return SeparatePlatforms::default() };
     if !meta.is_from_registry() || !sums.may_be_separate() {
-        return SeparatePlatforms {
-            all: sums.separate_platforms.clone(),
-            unconfirmed: BTreeSet::new(),
-        };
+        let all = sums.separate_platforms.clone();
+        return SeparatePlatforms { all, unconfirmed: BTreeSet::new() };
     }
 
     let request = |platform| async move {

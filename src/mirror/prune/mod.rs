@@ -346,9 +346,8 @@ async fn prune_full_disk(
         let mut paths = Vec::new();
         for entry in &entries {
             paths.extend(entry_files(&catalog, entry).into_iter().map(|file| file.path));
-            paths.extend(
-                entry.files(id).into_iter().flat_map(|file| [file.other_path(), file.path]),
-            );
+            let packages = entry.files(id).into_iter();
+            paths.extend(packages.flat_map(|file| [file.other_path(), file.path]));
         }
 
         mirror.backend().delete(id, &paths).await?;

@@ -127,13 +127,8 @@ impl PackagesToKeep {
 
         // This is a dry run, so it stores nothing.
         let options = RequirementOptions::new(VERB);
-        let mut requirements = Box::pin(MirrorRequirements::find_and_store_modules(
-            group,
-            named.clone(),
-            options,
-            run,
-        ))
-        .await;
+        let find = MirrorRequirements::find_and_store_modules(group, named.clone(), options, run);
+        let mut requirements = Box::pin(find).await;
 
         let policy = context.policy();
         self.providers.extend(

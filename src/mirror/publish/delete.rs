@@ -242,20 +242,13 @@ async fn confirm(
     confirmation: Confirmation<'_>,
     entries: &[ListedEntry],
 ) -> Result<(), Diagnostic> {
-    let is_confirmed = match confirmation {
-        Confirmation::Given => true,
-        Confirmation::Ask(ask) => ask(entries).await,
-        Confirmation::Unavailable => {
-            return Err(ErrorKind::Usage
-                .error("`--yes` is required without a terminal")
-                .hint("this cannot be undone; pass `--yes` to delete it"));
-        }
-    };
-
-    if is_confirmed {
-        Ok(())
-    } else {
-        Err(ErrorKind::Local.error("cancelled; nothing was deleted"))
+    match confirmation {
+        Confirmation::Given => Ok(()),
+        Confirmation::Ask(ask) if ask(entries).await => Ok(()),
+        Confirmation::Ask(_) => Err(ErrorKind::Local.error("cancelled; nothing was deleted")),
+        Confirmation::Unavailable => Err(ErrorKind::Usage
+            .error("`--yes` is required without a terminal")
+            .hint("this cannot be undone; pass `--yes` to delete it")),
     }
 }
 

@@ -132,19 +132,18 @@ fn check_contents(root: &Path) -> Result<(), Diagnostic> {
             open_file(entry.path()).and_then(|file| file.take(START_LEN).read_to_end(&mut start));
         read.map_err(DiskError::wrap("read", entry.path()))?;
 
+        let name = || to_slash_string(entry.relative_path()).escape_debug().to_string();
         if start.starts_with(b"PK") && is_saved_plan(entry.path()) {
-            let name = to_slash_string(entry.relative_path());
             return Err(invalid(format!(
                 "`{}` is a saved plan, which may contain secrets",
-                name.escape_debug()
+                name()
             ))
             .hint("delete the file, or add it to `.terraformignore`"));
         }
 
         let found = PLACEHOLDERS.iter().find(|(prefix, ..)| start.starts_with(prefix));
         if let Some((_, kind, remedy)) = found {
-            let name = to_slash_string(entry.relative_path());
-            return Err(invalid(format!("`{}` is {kind}, not the real file", name.escape_debug()))
+            return Err(invalid(format!("`{}` is {kind}, not the real file", name()))
                 .hint(format!("{remedy}, or add the file to `.terraformignore`")));
         }
     }

@@ -81,10 +81,8 @@ impl ModuleSelection {
 
         let mut ignore_files = vec![(String::new(), IgnoreFile::read(&root)?)];
         if !subdir.is_root() {
-            context.note(&format!(
-                "packing all of `{}`, with the module in `{subdir}`",
-                dir.user_display()
-            ));
+            let dir = dir.user_display();
+            context.note(&format!("packing all of `{dir}`, with the module in `{subdir}`"));
             ignore_files.push((format!("{subdir}/"), IgnoreFile::read(&subdir.to_path(&root))?));
         }
 
@@ -204,13 +202,11 @@ impl ModuleSelection {
             return Ok(());
         }
 
+        let names = name_list(&names);
         // No hint names a file, since any of them may be a key that a CI step has left (promise 5).
-        Err(invalid(format!(
-            "the package would lack what git does not track: {}",
-            name_list(&names)
-        ))
-        .hint("to leave a file out, name it in `.gitignore` or `.terraformignore`")
-        .hint("to publish it, add it to git, or pass `--include PATH`"))
+        Err(invalid(format!("the package would lack what git does not track: {names}"))
+            .hint("to leave a file out, name it in `.gitignore` or `.terraformignore`")
+            .hint("to publish it, add it to git, or pass `--include PATH`"))
     }
 
     /// Fails if a package from outside a repository has a file that a `.gitignore` names. That may be a
@@ -228,12 +224,10 @@ impl ModuleSelection {
             return Ok(());
         }
 
-        Err(invalid(format!(
-            "the package would have what `.gitignore` names: {}",
-            name_list(&names)
-        ))
-        .hint("to leave a file out, name it in `.terraformignore`")
-        .hint("to publish it, pass `--include PATH`"))
+        let names = name_list(&names);
+        Err(invalid(format!("the package would have what `.gitignore` names: {names}"))
+            .hint("to leave a file out, name it in `.terraformignore`")
+            .hint("to publish it, pass `--include PATH`"))
     }
 
     /// The files of the package, and those that are left out. Blocks the thread.

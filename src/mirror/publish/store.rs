@@ -189,10 +189,8 @@ impl CheckedRelease {
         if let Some(key) = &self.key
             && let CatalogId::Provider(addr) = &catalog.id
         {
-            trust
-                .for_adding_to(catalog)
-                .check_signer(addr, Some(key.signer()))
-                .map_err(untrusted)?;
+            let trust = trust.for_adding_to(catalog);
+            trust.check_signer(addr, Some(key.signer())).map_err(untrusted)?;
         }
 
         Ok(changed)
@@ -227,9 +225,8 @@ impl CheckedRelease {
             let staged =
                 StagedFile::copy(mirror, &stored.id, path).await.map_err(Diagnostic::from)?;
             if staged.sha256 != file.sha256 {
-                return Err(ErrorKind::Local
-                    .error("an archive has changed since its check")
-                    .into());
+                let error = ErrorKind::Local.error("an archive has changed since its check");
+                return Err(StoreError::Storage(error));
             }
             missing.push((file, staged));
         }

@@ -293,13 +293,11 @@ impl NamedPackageCollector<'_> {
 impl VersionSelector<'_> {
     fn provider(self, request: ProviderRequest) -> ProviderRequirement {
         let is_named_version = self.file.is_none() && request.constraints.exact_version().is_some();
+        let kind =
+            if is_named_version { RequirementKind::Required } else { RequirementKind::IfUsable };
 
         ProviderRequirement {
-            kind: if is_named_version {
-                RequirementKind::Required
-            } else {
-                RequirementKind::IfUsable
-            },
+            kind,
             addr: request.addr,
             constraints: request.constraints,
             choice: self.limit.choice(),

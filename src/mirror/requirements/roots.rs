@@ -58,19 +58,16 @@ impl<'g> MirrorRequirements<'g> {
         if options.lock_files == LockFileRule::Require
             && !required_packages.stale_providers.is_empty()
         {
-            self.unresolved.push(RequirementsGap::UnreadableInput(
-                root.error(options.verb, stale_error(&required_packages)),
-            ));
+            let error = root.error(options.verb, stale_error(&required_packages));
+            self.unresolved.push(RequirementsGap::UnreadableInput(error));
         } else {
             self.add_providers(context, root, by, &required_packages, options);
         }
 
         let unknown_providers = unknown_provider_errors(root, &required_packages, options.verb);
-        self.unresolved
-            .extend(required_packages.unknown.into_iter().map(RequirementsGap::UnreadableInput));
-        self.unresolved.extend(
-            required_packages.unknown_modules.into_iter().map(RequirementsGap::UnknownSource),
-        );
+        let RequiredPackages { unknown, unknown_modules, .. } = required_packages;
+        self.unresolved.extend(unknown.into_iter().map(RequirementsGap::UnreadableInput));
+        self.unresolved.extend(unknown_modules.into_iter().map(RequirementsGap::UnknownSource));
         self.unresolved.extend(unknown_providers.into_iter().map(RequirementsGap::MissingModule));
 
         self.may_call_any_module.extend(required_packages.may_call_any_module.then_some(root));
@@ -259,14 +256,12 @@ fn warn_if_stale(context: &RunContext<'_>, root: &NamedRoot, required_packages: 
 
 fn stale_error(required_packages: &RequiredPackages) -> Diagnostic {
     let changes = required_packages.stale_providers.join("; ");
+    let hint =
+        hint!("run ", Suggestion::lock_newest(), ", or ignore the file with `-lock-file=false`");
 
     ErrorKind::Difference
         .error(format!("the lock file does not match the configuration: {changes}"))
-        .hint(hint!(
-            "run ",
-            Suggestion::lock_newest(),
-            ", or ignore the file with `-lock-file=false`"
-        ))
+        .hint(hint)
 }
 
 /// Whether the `direct` setting keeps a root module's provider out of the mirror. A denied version

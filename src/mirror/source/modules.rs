@@ -47,10 +47,8 @@ impl MirrorModules {
         downloader: &ModuleDownloader,
     ) -> Result<&MirrorModuleReader, Diagnostic> {
         let mirror = self.reader.mirror().await?;
-        Ok(self
-            .sources
-            .get_or_init(async || MirrorModuleReader::new(mirror, downloader.clone()))
-            .await)
+        let create = async || MirrorModuleReader::new(mirror, downloader.clone());
+        Ok(self.sources.get_or_init(create).await)
     }
 
     /// The package of a listed version, and its file.

@@ -50,10 +50,8 @@ impl Mirror {
                         .warn();
                 }
                 Err(error) => {
-                    tracing::warn!(
-                        "cannot rename the archives of `{name}`: {}",
-                        with_causes(&error)
-                    );
+                    let reason = with_causes(&error);
+                    tracing::warn!("cannot rename the archives of `{name}`: {reason}");
                 }
             }
         }

@@ -75,11 +75,8 @@ impl ReadOnlyMirror {
         let mut snapshot = RulesSnapshot::default();
         if let Some((bytes, revision)) = self.backend().read_catalog(&CatalogId::RULES).await? {
             let rules = RecordedRules::parse(&bytes).map_err(|error| self.unreadable(&error))?;
-            snapshot = RulesSnapshot {
-                rules: Arc::new(rules),
-                revision: Some(revision),
-                is_public: false,
-            };
+            snapshot.rules = Arc::new(rules);
+            snapshot.revision = Some(revision);
         }
 
         *self.rules.lock() = Some(snapshot.clone());

@@ -149,10 +149,8 @@ impl Mirror {
     /// `mirror verify` reports them.
     pub async fn remove_leftovers(&self) {
         if let Err(error) = self.try_remove_leftovers().await {
-            tracing::warn!(
-                "cannot remove what an interrupted run has left: {}",
-                with_causes(&error)
-            );
+            let reason = with_causes(&error);
+            tracing::warn!("cannot remove what an interrupted run has left: {reason}");
         }
     }
 

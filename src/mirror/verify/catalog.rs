@@ -257,11 +257,8 @@ impl CatalogVerifier<'_> {
 
     fn report_index_files(&mut self, plan: &MirrorPlan) {
         let moves = plan.moves.iter().map(|file| {
-            (
-                Some(&file.entry),
-                file.other_path(),
-                "its location does not match the version's status",
-            )
+            let why = "its location does not match the version's status";
+            (Some(&file.entry), file.other_path(), why)
         });
         let writes = plan.writes.iter().map(|change| {
             let why = if change.exists { "it does not match the catalog" } else { "it is missing" };

@@ -467,9 +467,8 @@ pub(super) async fn compare_with_catalogs(
         let catalog = mirror.read(&CatalogId::Provider(addr.clone())).await?.catalog;
         for (file, lock) in locks {
             let published = signed_hashes(&catalog, lock, trust).unwrap_or_default();
-            findings.extend(
-                unpublished(addr, lock, &published).into_iter().map(|finding| file.label(finding)),
-            );
+            let found = unpublished(addr, lock, &published);
+            findings.extend(found.into_iter().map(|finding| file.label(finding)));
         }
     }
 

@@ -116,12 +116,9 @@ pub(super) async fn classify_strays(
 
     let marked = mirror.marked_files().await?;
     for mut finding in mem::take(findings) {
-        let stray = if finding.kind == FindingKind::UnexpectedFile {
-            finding.path.as_deref()
-        } else {
-            None
-        };
-        if let Some(path) = stray.and_then(|path| mirror_path(mirror, path)) {
+        if finding.kind == FindingKind::UnexpectedFile
+            && let Some(path) = finding.path.as_deref().and_then(|path| mirror_path(mirror, path))
+        {
             let is_leftover = match marked.get(&path) {
                 Some(UploadState::InProgress) => continue,
                 Some(UploadState::Leftover) => true,

@@ -190,9 +190,8 @@ pub async fn migrate(
     request: &MigrationRequest<'_>,
 ) -> Result<MigrationReport, Diagnostic> {
     if PackagePattern::looks_like(request.address) || PackagePattern::looks_like(request.from) {
-        return Box::pin(matches::move_matches(context, request))
-            .await
-            .map(MigrationReport::Matches);
+        let moved = Box::pin(matches::move_matches(context, request)).await?;
+        return Ok(MigrationReport::Matches(moved));
     }
 
     let addresses = request.addresses()?;
@@ -313,10 +312,8 @@ impl<'a> Migration<'a> {
         let Some(reason) = reason else { return false };
 
         if self.is_matched {
-            let name = PackageName {
-                version: version.cloned(),
-                ..PackageName::new(self.from.to_string())
-            };
+            let version = version.cloned();
+            let name = PackageName { version, ..PackageName::new(self.from.to_string()) };
             self.run.omitted.borrow_mut().omit(name, reason);
         }
         self.is_matched

@@ -76,9 +76,8 @@ impl Migration<'_> {
         let mut files = run_cpu_bound(move || {
             let files = PackedFiles::select(&downloaded.root_dir, limits, None)?;
             if let Some(link) = files.unresolved_links().first() {
-                return Err(unfit(&format!(
-                    "the symlink `{link}` leads to no file of the package"
-                )));
+                let problem = format!("the symlink `{link}` leads to no file of the package");
+                return Err(unfit(&problem));
             }
             let packed = ReleaseFiles::from_module(&files, &subdir, modes, &archive_dir)?;
 

@@ -55,15 +55,10 @@ impl Migration<'_> {
     ) -> Result<SourceRegistryProvider, Diagnostic> {
         let source = &self.run.clients.source;
         let rules = &source.policy().rules;
+        let omission =
+            |error: &SourceError| SkipReason::from_error(error, addr, rules).map(Into::into);
         let listed = match source.available_versions(addr).await {
-            Err(error)
-                if self.skip(
-                    None,
-                    SkipReason::from_error(&error, addr, rules).map(OmissionReason::from),
-                ) =>
-            {
-                Arc::default()
-            }
+            Err(error) if self.skip(None, omission(&error)) => Arc::default(),
             listed => listed.map_err(|error| versions_error(addr, error))?,
         };
 
@@ -199,10 +194,8 @@ impl Migration<'_> {
         }
         if !manifest.absent.is_empty() {
             let absent: Vec<_> = manifest.absent.iter().map(ToString::to_string).collect();
-            tracing::warn!(
-                "{id} is signed for {}, but the registry has no such package",
-                absent.join(", ")
-            );
+            let absent = absent.join(", ");
+            tracing::warn!("{id} is signed for {absent}, but the registry has no such package");
         }
 
         let scratch = TempDir::create_scratch_in(&self.run.context.temp_dir())?;

@@ -153,10 +153,9 @@ impl Mirror {
             match listing {
                 Ok(listing) => {
                     found.extend(listing.dirs.iter().filter_map(path));
-                    let links = listing.linked_dirs.iter().filter_map(path);
-                    inventory.links.extend(
-                        links.map(|link| (link.clone(), self.backend().display_path(&link))),
-                    );
+                    for link in listing.linked_dirs.iter().filter_map(path) {
+                        inventory.links.insert(link.clone(), self.backend().display_path(&link));
+                    }
                 }
                 // An unreadable directory is an error only if it is named like a host. Other
                 // directories probably belong to unrelated programs.

@@ -165,10 +165,8 @@ impl Mirror {
             return Err(link_error(&self.backend().display_path(link)));
         }
         if *layout == Layout::Packed {
-            return self
-                .backend()
-                .fetch(&PackageFile::unread(id, path.clone(), package.size()))
-                .await;
+            let file = PackageFile::unread(id, path.clone(), package.size());
+            return self.backend().fetch(&file).await;
         }
 
         self.check_packable(package).await?;
@@ -240,11 +238,8 @@ impl UnindexedPackage {
         }
 
         let platform = second.parse().ok()?;
-        Some(package(
-            (first.parse().ok()?, platform),
-            Layout::Unpacked,
-            dir.join(first).join(second),
-        ))
+        let version = first.parse().ok()?;
+        Some(package((version, platform), Layout::Unpacked, dir.join(first).join(second)))
     }
 
     /// The paths of the files of an unpacked package, relative to its directory.

@@ -76,15 +76,12 @@ impl Importer<'_> {
             ImportPass::Copy(_) => verify_h1(content.path().to_owned(), claimed).await?,
         }
 
-        let file = target;
-
         // Replace a package that the catalog already has: it is damaged, or `merge` has accepted
         // the change.
-        let stored = addition.snapshot.catalog.files_of(&file.entry);
-        let is_repair = stored.iter().any(|old| file.is_at(&old.path));
-        self.mirror
-            .put(file, content, if is_repair { Overwrite::Replace } else { self.overwrite })
-            .await
+        let stored = addition.snapshot.catalog.files_of(&target.entry);
+        let is_repair = stored.iter().any(|old| target.is_at(&old.path));
+        let overwrite = if is_repair { Overwrite::Replace } else { self.overwrite };
+        self.mirror.put(target, content, overwrite).await
     }
 
     /// Opens a repository that the transfer changes, with its new bundles. Leaves it out if a ref lacks

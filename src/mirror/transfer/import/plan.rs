@@ -298,11 +298,9 @@ fn displaced(source: &Catalog, existing: &Entry, id: &PackageId) -> Option<Resul
     match release.packages.get(&id.platform) {
         Some(old) if old.sha256 == new.sha256 => None,
         Some(old) if old.h1 == new.h1 => {
-            if !existing.status().is_listed() {
-                tracing::warn!(
-                    "leaving out the unpacked {id}, whose archive is {}",
-                    existing.status()
-                );
+            let status = existing.status();
+            if !status.is_listed() {
+                tracing::warn!("leaving out the unpacked {id}, whose archive is {status}");
             }
             Some(Ok(()))
         }
