@@ -108,7 +108,9 @@ pub(crate) async fn verified_moves(
     let mut verified = MovingTags::new();
     for (name, object) in possible_moves(catalog, new) {
         let mut commit = object.clone();
-        if let Some(copy) = copy.filter(|_| !tags.contains_key(&object)) {
+        if let Some(copy) = copy
+            && !tags.contains_key(&object)
+        {
             commit = copy.repository.peel(&object).await?.unwrap_or(commit);
         }
         if tags.get(&commit).is_some_and(|tags| is_moving(&name, tags)) {

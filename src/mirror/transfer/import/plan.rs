@@ -72,10 +72,14 @@ impl Importer<'_> {
             }
 
             // To tell whether these are moving tags takes git, and the bundles that arrive later.
-            let new = entry.contents().repository().filter(|_| self.git.is_some());
-            let moves =
-                new.map(|new| possible_moves(&snapshot.catalog, &Refs::new(&new.refs, None)));
-            let planned = moves.map(|moves| entry.clone().with_moving_tags(moves));
+            let mut planned = None;
+            if let Some(new) = entry.contents().repository()
+                && self.git.is_some()
+            {
+                let moves = possible_moves(&snapshot.catalog, &Refs::new(&new.refs, None));
+                planned = Some(entry.clone().with_moving_tags(moves));
+            }
+
             let add = |catalog: &mut Catalog| {
                 let entry = planned.as_ref().unwrap_or(entry);
                 add_entry(catalog, incoming, entry, &[], self.overwrite, now)
