@@ -25,7 +25,12 @@ fn hinted_command(outcome: &Outcome) -> &str {
 
 /// Asserts that `line` fails with `code` and `message`, and succeeds after the hinted command.
 #[track_caller]
-fn assert_hint_works(fixture: &Fixture, line: &str, code: i32, message: &str) {
+pub(in crate::commands) fn assert_hint_works(
+    fixture: &Fixture,
+    line: &str,
+    code: i32,
+    message: &str,
+) {
     let failure = run_line(fixture, line).expect_code(code);
     assert!(failure.stderr.contains(message), "{failure}");
 
@@ -35,7 +40,7 @@ fn assert_hint_works(fixture: &Fixture, line: &str, code: i32, message: &str) {
 }
 
 /// A root module that has locked the newest `acme/net`, 2.0.0.
-fn locked() -> Fixture {
+pub(in crate::commands) fn locked() -> Fixture {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "")]);
     run_line(&fixture, "lock").expect_code(0);
@@ -91,25 +96,6 @@ fn hint_removes_an_unused_lock_entry() {
     fixture.root([]);
 
     assert_hint_works(&fixture, "install --locked", exit_code::DIFFERENCE, "no longer required");
-}
-
-#[test]
-fn hint_replaces_a_denied_version() {
-    let fixture = locked();
-    run_line(&fixture, &format!("upgrade {NET}@1.0.0")).expect_code(0);
-    fixture.cx.write("provender.hcl", format!("deny \"{NET}@1.0.0\" {{ reason = \"broken\" }}\n"));
-
-    assert_hint_works(&fixture, "install", exit_code::NOT_FOUND, "is denied");
-}
-
-#[test]
-fn hint_leads_back_from_a_denied_version_that_the_constraints_require() {
-    let fixture = locked();
-    fixture.root([("acme/net", "~> 2.0")]);
-    fixture.cx.write("provender.hcl", format!("deny \"{NET}@2.0.0\" {{}}\n"));
-
-    assert_hint_works(&fixture, "upgrade --denied", exit_code::NOT_FOUND, "--denied --major`");
-    run_line(&fixture, "install --locked").expect_code(0);
 }
 
 #[test]

@@ -6,7 +6,7 @@ mod errors;
 mod file_encodings;
 mod grouped_errors;
 mod help;
-mod hinted_commands;
+pub(super) mod hinted_commands;
 mod hints;
 mod json;
 mod many_roots;

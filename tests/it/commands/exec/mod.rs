@@ -1,15 +1,20 @@
 //! `provender exec` and its shims, with a script in place of the real tool.
 
 mod added_packages;
+mod denied_providers;
+mod denied_tags;
 mod hidden_downloads;
 mod module_check;
 mod project_file;
+mod stacks;
 mod state_providers;
 mod terragrunt_tool;
+mod tool_change;
 mod tool_invocation;
 #[cfg(target_os = "linux")]
 mod tool_version;
 mod unit_of_other_tool;
+mod unknown_features;
 
 use std::fs;
 use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};

@@ -1,4 +1,4 @@
-//! The checks of `exec` are on, however the tool is named and whichever command starts a provider.
+//! `exec` checks the tool, however it is named and whichever command starts a provider.
 
 use std::fs;
 

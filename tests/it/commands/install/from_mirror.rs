@@ -271,36 +271,6 @@ fn provider_that_was_replaced_along_with_its_digest_is_refused() {
 }
 
 #[test]
-fn reason_for_a_denied_version_is_given_with_and_without_a_lock_file() {
-    let fixture = registry_with_app_module();
-    let base = format!("{HOST}/acme/base/any");
-    fixture.root_in("provider", [("acme/net", "")]);
-    fixture.cx.write("module/main.tf", call("base", &base));
-    fixture.mirror([&base]).expect_code(0);
-    let from = mirror_dir(&fixture).display().to_string();
-
-    for root in ["provider", "module"] {
-        fixture.run(["-C", root, "lock", "--mirror", &from, "--platform", LINUX]).expect_code(0);
-    }
-
-    let deny = |what: &str| format!("deny \"{what}\" {{\n  reason = \"CVE-1\"\n}}\n");
-    let rules = [deny(&format!("{HOST}/acme/net@1.0.0")), deny(&format!("{base}@1.1.0"))];
-    fixture.cx.write("rules.hcl", rules.concat());
-    fixture.mirror([&format!("{HOST}/acme/dns"), "--config", "rules.hcl"]).expect_code(0);
-
-    for (root, lock) in [("provider", ".terraform.lock.hcl"), ("module", ".provender.lock.hcl")] {
-        let locked =
-            fixture.install_in(root, ["--mirror", &from]).expect_code(exit_code::NOT_FOUND);
-        fs::remove_file(fixture.cx.work_dir().join(root).join(lock)).unwrap();
-        let unlocked =
-            fixture.install_in(root, ["--mirror", &from]).expect_code(exit_code::NOT_FOUND);
-        for outcome in [locked, unlocked] {
-            assert!(outcome.stderr.contains("is denied: CVE-1"), "{outcome}");
-        }
-    }
-}
-
-#[test]
 fn directory_without_catalogs_has_only_providers() {
     let fixture = registry_with_app_module();
     fixture.cx.write("main.tf", call("app", &app_address()));

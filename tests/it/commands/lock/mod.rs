@@ -11,5 +11,5 @@ mod providers;
 mod query_values;
 mod replaced_releases;
 mod stacks;
-mod tool_change;
+pub(super) mod tool_change;
 mod unpublished_platforms;

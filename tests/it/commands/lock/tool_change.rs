@@ -18,11 +18,13 @@ use provender_test_support::{Outcome, ProviderSpec, Reply, TestRegistry, exit_co
 use serde_json::json;
 use url::Url;
 
-const DNS: &str = "acme/dns";
-const NET: &str = "hashicorp/net";
-const FAR: &str = "acme/far/any";
+pub(in crate::commands) const DNS: &str = "acme/dns";
 
-const PROVIDERS: &str = "\
+pub(in crate::commands) const NET: &str = "hashicorp/net";
+
+pub(in crate::commands) const FAR: &str = "acme/far/any";
+
+pub(in crate::commands) const PROVIDERS: &str = "\
 terraform {
   required_providers {
     dns = { source = \"acme/dns\" }
@@ -30,26 +32,28 @@ terraform {
   }
 }
 ";
+
 const BACKEND: &str = "terraform {\n  backend \"s3\" {}\n}\n";
 
 /// The version that the old tool has locked. Only 1.0.0 is older than a day.
-const LOCKED: &str = "1.1.0";
-const ALL_VERSIONS: [&str; 4] = ["1.0.0", LOCKED, "1.2.0", "2.0.0"];
+pub(in crate::commands) const LOCKED: &str = "1.1.0";
+
+pub(in crate::commands) const ALL_VERSIONS: [&str; 4] = ["1.0.0", LOCKED, "1.2.0", "2.0.0"];
 
 /// A repository, and a registry for each tool.
-struct MoveFixture {
+pub(in crate::commands) struct MoveFixture {
     /// The repository, with the registry of the old tool.
-    repo: Fixture,
+    pub(in crate::commands) repo: Fixture,
     /// Holds the registry of the new tool.
     target: Fixture,
-    old: Tool,
+    pub(in crate::commands) old: Tool,
     new: Tool,
 }
 
 impl MoveFixture {
     /// `app` requires both providers and calls the module. All are locked for `old` at [`LOCKED`].
     /// The old registry has all versions by now, and the new one has `versions`.
-    fn new(old: Tool, versions: &[&str]) -> Self {
+    pub(in crate::commands) fn new(old: Tool, versions: &[&str]) -> Self {
         let start =
             || Fixture::from_builder(TestRegistry::builder().service("modules.v1", "/v1/modules/"));
         let mut fixture = Self { repo: start(), target: start(), old, new: old.other() };
@@ -87,7 +91,7 @@ impl MoveFixture {
         self.copy_lock_file("live");
     }
 
-    fn copy_lock_file(&self, dir: &str) {
+    pub(in crate::commands) fn copy_lock_file(&self, dir: &str) {
         let text = self.repo.cx.read(&format!("app/{LOCK_FILE}"));
         self.repo.cx.write(&format!("{dir}/{LOCK_FILE}"), text);
     }
@@ -97,13 +101,13 @@ impl MoveFixture {
     }
 
     /// The text of both lock files in `dir`.
-    fn lock_files(&self, dir: &str) -> [Option<String>; 2] {
+    pub(in crate::commands) fn lock_files(&self, dir: &str) -> [Option<String>; 2] {
         let dir = self.repo.cx.work_dir().join(dir);
         [LOCK_FILE, MODULE_LOCK].map(|name| fs::read_to_string(dir.join(name)).ok())
     }
 
     /// The address and the version of each provider and module that is locked in `dir`.
-    fn entries(&self, dir: &str) -> Vec<String> {
+    pub(in crate::commands) fn entries(&self, dir: &str) -> Vec<String> {
         let [providers, modules] = self.lock_files(dir).map(Option::unwrap_or_default);
         let providers = ProviderLocks::parse(&providers, self.old).unwrap().providers;
         let modules = ModuleLock::parse(&modules).unwrap().calls;
@@ -118,7 +122,7 @@ impl MoveFixture {
     }
 
     /// The line of a move in a single root module.
-    fn move_line(&self, cause: &str) -> String {
+    pub(in crate::commands) fn move_line(&self, cause: &str) -> String {
         format!("moving the lock files from `{}` to `{}` because of {cause}", self.old, self.new)
     }
 }
@@ -140,11 +144,15 @@ fn publish(fixture: &Fixture, versions: &[&str]) {
 }
 
 /// The entries for `addresses` in the registry of `tool`.
-fn entries_of(tool: Tool, addresses: &[&str], version: &str) -> Vec<String> {
+pub(in crate::commands) fn entries_of(
+    tool: Tool,
+    addresses: &[&str],
+    version: &str,
+) -> Vec<String> {
     addresses.iter().map(|address| format!("{}/{address} {version}", tool.default_host())).collect()
 }
 
-fn count_lines(outcome: &Outcome, parts: &[&str]) -> usize {
+pub(in crate::commands) fn count_lines(outcome: &Outcome, parts: &[&str]) -> usize {
     let lines = outcome.stderr.lines().chain(outcome.stdout.lines());
     lines.filter(|line| parts.iter().all(|part| line.contains(part))).count()
 }
@@ -530,49 +538,6 @@ fn move_warns_about_lost_platforms() {
     assert_eq!(count_lines(&outcome, &["warning", "lack platforms"]), 1, "{outcome}");
 }
 
-#[cfg(unix)]
-#[test]
-fn exec_shows_a_move_and_its_changed_versions_in_captured_output() {
-    use provender_test_support::fixtures::basic::write_program;
-
-    let fixture = MoveFixture::new(Tool::Terraform, &["1.2.0", "2.0.0"]);
-    write_program(&fixture.repo, "bin/tofu", "exit 0");
-
-    let outcome = run_line(&fixture.repo, "exec -- tofu -chdir=app init").expect_code(0);
-
-    let line = fixture.move_line("the program under `exec`");
-    assert_eq!(count_lines(&outcome, &[&line]), 1, "{outcome}");
-    assert_eq!(count_lines(&outcome, &["~ ", "1.1.0 -> 1.2.0"]), 3, "{outcome}");
-
-    // `exec` never writes the module lock.
-    let expected =
-        [entries_of(Tool::Tofu, &[DNS, NET], "1.2.0"), entries_of(fixture.old, &[FAR], LOCKED)];
-    assert_eq!(fixture.entries("app"), expected.concat());
-    assert_eq!(count_lines(&outcome, &["provender lock", "--tool tofu"]), 1, "{outcome}");
-}
-
-#[cfg(unix)]
-#[test]
-fn exec_believes_the_program_and_not_its_name() {
-    use provender_test_support::fixtures::basic::write_program;
-
-    // Both programs are really OpenTofu, for which the lock files are.
-    for name in ["terraform", "tofu"] {
-        let fixture = MoveFixture::new(Tool::Tofu, &ALL_VERSIONS);
-        let script = "echo \"$1\" >>calls; echo 'Switching versions'; echo 'OpenTofu v1.11.5'";
-        let init = "f=app/.terraform/modules/modules.json; [ ! -e $f ] || printf %s \"$(head -n 1 $f)\" >$f";
-        write_program(&fixture.repo, &format!("bin/{name}"), &format!("{script}; {init}"));
-        let before = fixture.lock_files("app");
-
-        let outcome = run_line(&fixture.repo, &format!("exec -- {name} -chdir=app init"));
-
-        assert_eq!(count_lines(&outcome.expect_code(0), &["moving"]), 0);
-        assert_eq!(fixture.entries("app"), entries_of(Tool::Tofu, &[DNS, NET, FAR], LOCKED));
-        assert_eq!(fixture.lock_files("app")[1], before[1]);
-        assert_eq!(fixture.repo.cx.read("calls"), "version\n-chdir=app\n");
-    }
-}
-
 #[test]
 fn unit_that_cannot_be_read_does_not_move() {
     let fixture = MoveFixture::new(Tool::Terraform, &ALL_VERSIONS);
@@ -790,22 +755,4 @@ fn move_keeps_the_installed_version_of_a_module_that_is_not_locked() {
         let expected = entries_of(fixture.new, &[DNS, NET, FAR], LOCKED);
         assert_eq!(fixture.entries("app"), expected, "{command}");
     }
-}
-
-#[cfg(unix)]
-#[test]
-fn exec_does_not_leave_a_downgrade_in_a_move_to_the_tool() {
-    use provender_test_support::fixtures::basic::write_program;
-
-    let fixture = MoveFixture::new(Tool::Terraform, &ALL_VERSIONS);
-    let lowered = PROVIDERS.replace("\"acme/dns\"", "\"acme/dns\", version = \"1.0.0\"");
-    fixture.repo.cx.write("plain/main.tf", lowered);
-    fixture.copy_lock_file("plain");
-    let before = fixture.lock_files("plain");
-    write_program(&fixture.repo, "bin/tofu", "exit 0");
-
-    run_line(&fixture.repo, "exec -- tofu -chdir=plain init")
-        .expect_failure(exit_code::LOCAL, "--allow-downgrade");
-
-    assert_eq!(fixture.lock_files("plain"), before);
 }

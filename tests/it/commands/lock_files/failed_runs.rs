@@ -15,8 +15,10 @@ use provender_test_support::{Fault, Outcome, ProviderSpec, TestRegistry, exit_co
 use serde_json::json;
 
 const DNS: &str = "hashicorp/dns";
+
 const NET: &str = "hashicorp/net";
-const MODULE_DOWNLOAD: &str = "/v1/modules/acme/far/any/1.0.0/download";
+
+pub(in crate::commands) const MODULE_DOWNLOAD: &str = "/v1/modules/acme/far/any/1.0.0/download";
 
 /// The old tool, the new tool, and the new tool's registry.
 const TOOL_CHANGES: [(&str, &str, &str); 2] =
@@ -24,7 +26,7 @@ const TOOL_CHANGES: [(&str, &str, &str); 2] =
 
 /// Two root modules that are locked for `tool` at 1.0.0, and a registry for both tools that also
 /// has 1.1.0. `app` requires `dns` and `net`, and calls a module. `other` requires only `dns`.
-fn monorepo(tool: &str) -> Fixture {
+pub(in crate::commands) fn monorepo(tool: &str) -> Fixture {
     let registry = TestRegistry::builder().service("modules.v1", "/v1/modules/");
     let mut fixture = Fixture::from_builder(registry);
     fixture.cx.config(&host_blocks(&fixture));
@@ -55,7 +57,7 @@ fn publish(fixture: &Fixture, versions: &[&str]) {
 }
 
 /// Makes the registry respond with 404 for both versions of the file whose 1.0.0 is at `path`.
-fn remove_from_registry(fixture: &Fixture, path: &str) {
+pub(in crate::commands) fn remove_from_registry(fixture: &Fixture, path: &str) {
     fixture.registry.fault(path, Fault::status(404));
     fixture.registry.fault(&path.replace("1.0.0", "1.1.0"), Fault::status(404));
 }
@@ -65,7 +67,7 @@ fn run(fixture: &Fixture, line: &str) -> Outcome {
 }
 
 /// The text of both lock files in `dir`.
-fn lock_files(fixture: &Fixture, dir: &str) -> [Option<String>; 2] {
+pub(in crate::commands) fn lock_files(fixture: &Fixture, dir: &str) -> [Option<String>; 2] {
     let dir = fixture.cx.work_dir().join(dir);
     [LOCK_FILE, MODULE_LOCK].map(|name| fs::read_to_string(dir.join(name)).ok())
 }
@@ -223,23 +225,6 @@ fn local_state_of_the_old_tool_does_not_hide_a_change_of_tool() {
     remove_from_registry(&fixture, MODULE_DOWNLOAD);
 
     run(&fixture, "upgrade -C app --tool terraform").expect_code(exit_code::NOT_FOUND);
-
-    assert_eq!(lock_files(&fixture, "app"), before);
-}
-
-#[cfg(unix)]
-#[test]
-fn exec_does_not_change_the_tool_if_a_module_fails() {
-    use provender_test_support::fixtures::basic::write_program;
-
-    let fixture = monorepo("terraform");
-    write_program(&fixture, "bin/tofu", "exit 0");
-    fs::remove_file(fixture.cx.work_dir().join("app").join(MODULE_LOCK)).unwrap();
-    let before = lock_files(&fixture, "app");
-    remove_from_registry(&fixture, MODULE_DOWNLOAD);
-
-    run_line(&fixture, "exec -- tofu -chdir=app init")
-        .expect_failure(1, "cannot install module `far`");
 
     assert_eq!(lock_files(&fixture, "app"), before);
 }

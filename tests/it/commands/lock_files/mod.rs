@@ -1,7 +1,7 @@
 //! The rules for lock files that `lock`, `install` and the checks share.
 
 mod branches;
-mod failed_runs;
+pub(super) mod failed_runs;
 mod git_pins;
 mod hashes;
 mod ignored_by_git;

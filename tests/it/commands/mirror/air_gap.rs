@@ -245,23 +245,6 @@ fn damaged_package_is_not_exported() {
 }
 
 #[test]
-fn version_that_the_air_gapped_side_denies_is_left_out() {
-    let mut fixture = with_near_mirror();
-    let digest = export_delta(&fixture, "near", "far");
-    let rules = fixture.cx.write("provender.hcl", format!("deny \"{NET}@1.1.0\" {{}}\n"));
-    fixture.cx.env("PROVENDER_CONFIG", rules);
-
-    import_delta(&fixture, &digest, "far").expect_code(0);
-    assert_eq!(indexed_versions(&fixture, "far"), ["1.0.0"]);
-    assert!(!fixture.names("far").iter().any(|name| name.contains("net_1.1.0")));
-
-    fixture.cx.write("provender.hcl", format!("allow \"{NET}@1.1.0\" {{}}\n"));
-    import_delta(&fixture, &digest, "far").expect_code(0);
-    assert_eq!(indexed_versions(&fixture, "far"), ["1.0.0", "1.1.0"]);
-    fixture.run(["mirror", "verify", "--mirror", "far"]).expect_code(0);
-}
-
-#[test]
 fn export_transfers_request_dates_for_prune() {
     let fixture = with_near_mirror();
     transfer(&fixture, "near", "far");

@@ -17,14 +17,14 @@ use provender_test_support::{Outcome, exit_code, tree};
 
 /// How a mirror reaches `far`.
 #[derive(Debug, Clone, Copy)]
-enum Method {
+pub(in crate::commands) enum Method {
     Copy,
     Export,
     /// With the receipt that the source wrote after its previous export.
     OneWayDelta,
 }
 
-fn mirror(fixture: &Fixture, arguments: &str) -> Outcome {
+pub(in crate::commands) fn mirror(fixture: &Fixture, arguments: &str) -> Outcome {
     fixture.cx.run(format!("mirror {arguments}").split_whitespace())
 }
 
@@ -41,7 +41,12 @@ fn export_to_file(fixture: &Fixture, from: &str, file: &str) {
     mirror(fixture, &format!("receipt {from}.json --mirror {from}")).expect_code(0);
 }
 
-fn send(fixture: &Fixture, method: Method, from: &str, options: &str) -> Outcome {
+pub(in crate::commands) fn send(
+    fixture: &Fixture,
+    method: Method,
+    from: &str,
+    options: &str,
+) -> Outcome {
     match method {
         Method::Copy => return mirror(fixture, &format!("copy --from {from} --to far {options}")),
         Method::Export => {
@@ -54,30 +59,15 @@ fn send(fixture: &Fixture, method: Method, from: &str, options: &str) -> Outcome
 }
 
 /// The reason for each package that a successful command with `--json` names.
-fn reasons(outcome: Outcome) -> Vec<String> {
+pub(in crate::commands) fn reasons(outcome: Outcome) -> Vec<String> {
     let result = outcome.expect_code(0).result();
     let rows = result["omitted"].as_array().into_iter().flatten();
     rows.map(|row| row["reason"].as_str().unwrap().to_owned()).collect()
 }
 
-fn back_up(fixture: &Fixture) {
+pub(in crate::commands) fn back_up(fixture: &Fixture) {
     let dir = fixture.cx.work_dir();
     tree::copy(&dir.join("near"), &dir.join("backup"));
-}
-
-/// Updates `near` with a project file that no other command sees.
-fn fill_with_rules(fixture: &Fixture, rules: &str) {
-    let project_file = fixture.cx.write("provender.hcl", rules);
-    fill_near_mirror(fixture);
-    fs::remove_file(project_file).unwrap();
-}
-
-/// Records `rules` in the mirror `location`, and mirrors nothing.
-fn record_rules(fixture: &Fixture, location: &str, rules: &str) {
-    fixture.cx.write("rules/rules.hcl", rules);
-
-    let line = format!("-C rules mirror --config rules.hcl --to ../{location}");
-    fixture.cx.run(line.split(' ')).expect_code(0);
 }
 
 #[test]
@@ -124,66 +114,6 @@ fn repository_waits_for_the_bundle_of_a_lost_delta() {
         assert_eq!(reasons(import(&fixture, name, "--json")), [""; 0]);
     }
     assert_eq!(installed_vpc(&fixture), "# three\n");
-}
-
-/// The files of a mirror, except for its rules, which tell its own from those that it has received.
-fn without_rules(fixture: &Fixture, mirror: &str) -> Vec<String> {
-    let mut files = mirror_files(fixture, mirror);
-    files.retain(|line| !line.contains("archives/00000000"));
-    files
-}
-
-#[test]
-fn transfer_repeats_denials_and_lifts_none() {
-    let allow = format!("allow \"{NET}@1.1.0\" {{}}\n");
-
-    for method in [Method::Copy, Method::Export, Method::OneWayDelta] {
-        let fixture = with_near_mirror();
-        let expect_denial_from = |source: &str| {
-            let outcome = send(&fixture, method, source, "").expect_code(0);
-            assert!(outcome.stdout.contains("1.1.0 is denied: CVE-1"), "{method:?}: {outcome}");
-            assert_eq!(indexed_versions(&fixture, "far"), ["1.0.0"], "{method:?}");
-        };
-        send(&fixture, method, "near", "").expect_code(0);
-
-        record_rules(&fixture, "near", &format!("deny \"{NET}@1.1.0\" {{ reason = \"CVE-1\" }}\n"));
-        back_up(&fixture);
-        expect_denial_from("near");
-
-        record_rules(&fixture, "near", &allow);
-        expect_denial_from("near");
-
-        record_rules(&fixture, "far", &allow);
-        assert_eq!(without_rules(&fixture, "far"), without_rules(&fixture, "near"), "{method:?}");
-
-        expect_denial_from("backup");
-    }
-}
-
-#[test]
-fn denials_of_every_kind_of_module_are_transferred_and_can_be_undone() {
-    for method in [Method::Copy, Method::OneWayDelta] {
-        let fixture = registry_with_app_module();
-        fill_with_modules(&fixture);
-        back_up(&fixture);
-
-        // The first denial arrives before the packages, and the second after them.
-        for _ in 0..2 {
-            fill_with_rules(&fixture, &format!("deny \"**\" {{}}\nallow \"{NET}\" {{}}\n"));
-            send(&fixture, method, "near", "").expect_code(0);
-            mirror(&fixture, "verify --mirror far").expect_code(0);
-
-            let outcome = send(&fixture, Method::Copy, "backup", "").expect_code(0);
-            for name in ["acme/app/any", "/vpc", "a.zip"] {
-                assert!(outcome.stdout.contains(name), "{method:?}: {outcome}");
-            }
-
-            fill_with_rules(&fixture, "allow \"**\" {}\n");
-            record_rules(&fixture, "far", "allow \"**\" {}\n");
-            assert_eq!(reasons(send(&fixture, method, "near", "--json")), [""; 0], "{method:?}");
-            assert_eq!(installed_vpc(&fixture), "# one\n");
-        }
-    }
 }
 
 #[test]
@@ -271,73 +201,5 @@ fn transfer_names_the_modules_that_it_adds() {
                 text.lines().any(|line| line.starts_with("+ module") && line.contains("vpc"));
             assert_eq!(is_named, is_new, "{text}");
         }
-    }
-}
-
-#[test]
-fn transfer_names_a_denial_that_the_project_file_overrides() {
-    let fixture = with_near_mirror();
-    send(&fixture, Method::Copy, "near", "").expect_code(0);
-    record_rules(&fixture, "near", &format!("deny \"{NET}@1.1.0\" {{}}\n"));
-    fixture.cx.write("provender.hcl", format!("allow \"{NET}@1.1.0\" {{}}\n"));
-
-    for method in [Method::Copy, Method::Export] {
-        let outcome = send(&fixture, method, "near", "--config provender.hcl").expect_code(0);
-
-        assert!(outcome.stderr.contains("1.1.0, but the project file allows it"), "{outcome}");
-        assert_eq!(indexed_versions(&fixture, "far"), ["1.0.0", "1.1.0"]);
-    }
-}
-
-#[test]
-fn transfer_records_no_rules_of_an_unnamed_project_file() {
-    for method in [Method::Copy, Method::Export] {
-        let fixture = with_near_mirror();
-        let rules =
-            format!("deny \"{NET}@1.1.0\" {{}}\ndeprecate \"{NET}\" {{ reason = \"old\" }}\n");
-        fixture.cx.write("provender.hcl", rules);
-
-        let outcome = send(&fixture, method, "near", "").expect_code(0);
-        assert!(outcome.stderr.contains("but still served"), "{outcome}");
-        assert_eq!(mirror_files(&fixture, "far"), mirror_files(&fixture, "near"));
-
-        record_rules(&fixture, "far", &format!("deny \"{NET}@1.1.0\" {{}}\n"));
-        fixture.cx.write("provender.hcl", format!("allow \"{NET}\" {{}}\n"));
-
-        let outcome = send(&fixture, method, "near", "").expect_code(0);
-        assert!(outcome.stderr.contains("but still denied"), "{outcome}");
-        assert_eq!(indexed_versions(&fixture, "far"), ["1.0.0"]);
-    }
-}
-
-#[test]
-fn exact_denial_is_transferred_although_the_source_lacks_the_version() {
-    let rules = r#"
-        deny "example.test/acme/net@1.0.0" {}
-        deny "acme/vpc/aws@= 2.0.0" {}
-        deny "acme/range@>= 1.0.0" {}
-        deny "other/*@1.0.0" {}
-        deny "acme/allowed@1.0.0" {}
-        allow "acme/allowed" {}
-    "#;
-
-    for method in [Method::Copy, Method::Export] {
-        let fixture = with_near_mirror();
-        record_rules(&fixture, "near", rules);
-        mirror(&fixture, "--config rules/rules.hcl --to near --check").expect_code(0);
-
-        let result = send(&fixture, method, "near", "--json").expect_code(0).result();
-
-        let rows = result["policy"].as_array().unwrap();
-        let denied: Vec<_> = rows.iter().map(|row| row["address"].as_str().unwrap()).collect();
-        assert_eq!(
-            denied,
-            [
-                "example.test/acme/net",
-                "registry.opentofu.org/acme/vpc/aws",
-                "registry.terraform.io/acme/vpc/aws"
-            ]
-        );
-        mirror(&fixture, "verify --mirror far").expect_code(0);
     }
 }

@@ -29,7 +29,7 @@ mod lock_files;
 #[cfg(unix)]
 mod many_modules;
 #[cfg(unix)]
-mod missed_transfers;
+pub(super) mod missed_transfers;
 mod missing_packages;
 mod module_lock;
 #[cfg(unix)]
@@ -39,17 +39,18 @@ mod name_collisions;
 #[cfg(unix)]
 mod newer_catalogs;
 #[cfg(unix)]
-mod oci;
+pub(super) mod oci;
 #[cfg(unix)]
 mod oci_lag;
 #[cfg(unix)]
 mod oci_services;
-mod old_releases;
+pub(super) mod old_releases;
 mod omitted_packages;
 mod patterns;
 #[cfg(unix)]
-mod project_requirements;
+pub(super) mod project_requirements;
 mod prune;
+mod prune_modules;
 mod prune_shared;
 mod removed_packages;
 mod reported_hashes;
@@ -69,7 +70,7 @@ mod subcommands;
 mod subdirectories;
 mod tofu_index;
 #[cfg(unix)]
-mod unindexed;
+pub(super) mod unindexed;
 mod uninstallable_matches;
 mod verify;
 #[cfg(unix)]

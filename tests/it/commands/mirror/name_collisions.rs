@@ -1,4 +1,4 @@
-//! A name that comes later never takes the place of a stored one.
+//! A new version, address or ref never replaces a stored one whose name collides with it.
 
 use std::fs;
 

@@ -26,12 +26,14 @@ fn net() -> ProviderSpec {
     ProviderSpec::new("acme/net").platforms([LINUX, DARWIN])
 }
 
-fn fixture<const N: usize>(versions: [&str; N]) -> (Fixture, TestOciRegistry) {
+pub(in crate::commands) fn fixture<const N: usize>(
+    versions: [&str; N],
+) -> (Fixture, TestOciRegistry) {
     let net = versions.into_iter().fold(net(), ProviderSpec::version);
     (Fixture::with_providers([net]), TestOciRegistry::start(OciAuth::None))
 }
 
-fn mirror(fixture: &Fixture, to: &str, more: &[&str]) -> Outcome {
+pub(in crate::commands) fn mirror(fixture: &Fixture, to: &str, more: &[&str]) -> Outcome {
     let address = format!("{HOST}/acme/net");
     let mut arguments = vec!["mirror", &address, "--to", to, "--all-versions"];
     arguments.extend(if more.contains(&"--platform") {
@@ -57,7 +59,7 @@ fn store_login(fixture: &Fixture, oci: &TestOciRegistry, entry: &Value) {
 }
 
 /// The repository of the provider.
-fn repository() -> String {
+pub(in crate::commands) fn repository() -> String {
     format!("m/{HOST}/acme/net")
 }
 
@@ -70,19 +72,6 @@ fn platforms(oci: &TestOciRegistry, version: &str) -> Vec<String> {
         format!("{}_{}", os.as_str().unwrap(), architecture.as_str().unwrap())
     };
     index["manifests"].as_array().unwrap().iter().map(platform).collect()
-}
-
-#[test]
-fn denial_that_the_registry_remembers_is_named_and_fails_nothing() {
-    let (fixture, oci) = fixture(["1.0.0", "1.1.0"]);
-    let file = fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@1.1.0\" {{}}\n"));
-    mirror(&fixture, &oci.url("m"), &[CONFIG]).expect_code(0);
-    fs::remove_file(file).unwrap();
-
-    for options in [&[][..], &["--check"]] {
-        let outcome = mirror(&fixture, &oci.url("m"), options).expect_code(0);
-        assert!(outcome.stdout.contains("1.1.0 is denied"), "{outcome}");
-    }
 }
 
 #[test]
@@ -223,27 +212,6 @@ fn run_with_nothing_new_changes_nothing() {
     let lines = oci.server.request_lines();
     assert!(lines.iter().all(|line| line.starts_with("GET")), "{lines:#?}");
     assert!(lines.len() < 20, "{lines:#?}");
-}
-
-#[test]
-fn denied_version_loses_its_tag_and_comes_back() {
-    let (fixture, oci) = fixture(["1.0.0", "1.1.0"]);
-    let url = oci.url("m");
-    mirror(&fixture, &url, &[]).expect_code(0);
-    let versions = || {
-        let mut tags = oci.tags(&repository());
-        tags.retain(|tag| tag.starts_with('1'));
-        tags
-    };
-
-    fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@1.1.0\" {{}}\n"));
-    mirror(&fixture, &url, &[CONFIG]);
-    assert_eq!(versions(), ["1.0.0"]);
-
-    fixture.cx.write("provender.hcl", format!("allow \"{HOST}/acme/net@1.1.0\" {{}}\n"));
-    mirror(&fixture, &url, &[CONFIG]).expect_code(0);
-    assert_eq!(versions(), ["1.0.0", "1.1.0"]);
-    fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
 }
 
 #[test]
@@ -650,23 +618,6 @@ fn package_that_the_registry_has_lost_is_fetched_again() {
 }
 
 #[test]
-fn version_that_the_mirror_denies_is_not_taken_from_the_package_cache() {
-    let (fixture, oci) = fixture(["1.0.0", "1.1.0"]);
-    let url = oci.url("m");
-    mirror(&fixture, &url, &[]).expect_code(0);
-    fixture.root([("acme/net", "1.1.0")]);
-    fixture.install(["--mirror", &url]).expect_code(0);
-
-    fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@1.1.0\" {{}}\n"));
-    mirror(&fixture, &url, &[CONFIG]);
-    fs::remove_file(fixture.cx.work_dir().join("provender.hcl")).unwrap();
-    fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).unwrap();
-
-    let refused = fixture.install(["--mirror", &url]).expect_code(exit_code::NOT_FOUND);
-    assert!(refused.stderr.contains("denied"), "{refused}");
-}
-
-#[test]
 fn unrelated_images_are_left_alone() {
     let (fixture, oci) = fixture(["1.0.0"]);
     let url = oci.url("m");
@@ -740,28 +691,6 @@ fn latest_tag_follows_the_newest_listed_module_version() {
     fixture.cx.write("provender.hcl", format!("deny \"{address}\" {{}}\n"));
     fixture.cx.run(run.iter().chain(&[CONFIG]));
     assert_eq!(oci.manifest(&repository, "latest")["layers"], json!([]));
-}
-
-#[test]
-fn denying_a_module_version_keeps_identical_versions() {
-    let fixture = registry_with_app_module();
-    let oci = TestOciRegistry::start(OciAuth::None);
-    publish_module_files(
-        &fixture,
-        "acme/same/any",
-        &["1.0.0", "1.1.0"],
-        &[archive_file("main.tf", "#")],
-    );
-    let url = oci.url("m");
-    let address = format!("{HOST}/acme/same/any");
-    let run = ["mirror", &address, "--all-versions", "--to", &url];
-    fixture.cx.run(run).expect_code(0);
-
-    fixture.cx.write("provender.hcl", format!("deny \"{address}@1.1.0\" {{}}\n"));
-    fixture.cx.run(run.iter().chain(&[CONFIG]));
-
-    let tags = oci.tags(&format!("m/modules/{address}"));
-    assert!(tags.contains(&"1.0.0".into()) && !tags.contains(&"1.1.0".into()), "{tags:?}");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! What `mirror` wants and does not serve: it names each package, or fails with a hint that works.
+//! Packages that `mirror` needs but does not store: it names each, or fails with a hint that works.
 
 use std::fs;
 use std::time::Duration;

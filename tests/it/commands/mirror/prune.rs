@@ -5,11 +5,11 @@ use std::fs;
 use insta::assert_snapshot;
 use provender_test_support::archive::{release_entries, zip};
 use provender_test_support::exit_code;
-use provender_test_support::fixtures::basic::{CONFIG, Fixture, edit_json};
+use provender_test_support::fixtures::basic::{Fixture, edit_json};
 use provender_test_support::fixtures::names::{LINUX, NET};
 use provender_test_support::fixtures::provider_mirror::{
-    assert_verifies, assert_visible, deny_version, expire_requests, remove_project_file, run_prune,
-    version_list_warnings, with_three_mirrored_versions,
+    assert_verifies, assert_visible, expire_requests, run_prune, version_list_warnings,
+    with_three_mirrored_versions,
 };
 use serde_json::{Value, json};
 
@@ -144,23 +144,6 @@ fn files_are_deleted_after_the_grace_period() {
     assert_eq!(archive_count(&fixture), 1);
     assert_visible(&fixture, &["1.2.0"]);
     assert_verifies(&fixture);
-}
-
-#[test]
-fn root_module_keeps_the_newest_version_that_is_not_denied() {
-    for is_denied_in_mirror in [false, true] {
-        let fixture = with_three_mirrored_versions();
-        deny_version(&fixture, "1.2.0");
-        if is_denied_in_mirror {
-            fixture.mirror([NET, CONFIG]).expect_code(0);
-            remove_project_file(&fixture);
-        }
-        expire_requests(&fixture);
-        fixture.root([("acme/net", "")]);
-
-        run_prune(&fixture, ["--recursive", "--yes"]).expect_code(0);
-        assert_visible(&fixture, &["1.1.0"]);
-    }
 }
 
 #[test]

@@ -2,19 +2,26 @@
 
 use std::fs;
 
-use provender_test_support::fixtures::basic::{CONFIG, Fixture};
+use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::{LINUX, NET};
 use provender_test_support::fixtures::publish::{expect_error, run_words};
 use provender_test_support::serve::MirrorServer;
 use provender_test_support::{Outcome, TestBucket, archive, exit_code};
 use serde_json::Value;
 
-const OWN: &str = "tf.example.test/acme/cmdb";
+pub(in crate::commands) const OWN: &str = "tf.example.test/acme/cmdb";
+
 const COPY: &str = "mirror copy --from mirror --to copy";
-const EXPORT: &str = "mirror export a.tar --mirror mirror";
+
+pub(in crate::commands) const EXPORT: &str = "mirror export a.tar --mirror mirror";
 
 /// Writes an unpacked version below the provider directory `dir`, and returns its `h1:` hash.
-fn add_unpacked(fixture: &Fixture, dir: &str, version: &str, size: usize) -> String {
+pub(in crate::commands) fn add_unpacked(
+    fixture: &Fixture,
+    dir: &str,
+    version: &str,
+    size: usize,
+) -> String {
     let ty = dir.rsplit('/').next().unwrap();
     let mut entries = archive::release_entries(ty, version, "5", size);
     entries[0].name = "docs/.empty".into();
@@ -31,7 +38,7 @@ fn listed_h1(fixture: &Fixture, dir: &str, address: &str, version: &str) -> Valu
     text.parse::<Value>().unwrap()["archives"][LINUX]["hashes"][0].clone()
 }
 
-fn import(fixture: &Fixture, export: &Outcome) {
+pub(in crate::commands) fn import(fixture: &Fixture, export: &Outcome) {
     let digest = export.stdout.trim();
     run_words(&fixture.cx, &format!("mirror import a.tar --mirror inside --digest {digest}"))
         .expect_code(0);
@@ -113,18 +120,6 @@ fn rebuilt_unpacked_provider_needs_replace() {
     assert_eq!(listed_h1(&fixture, "copy", OWN, "1.0.0"), h1);
 }
 
-#[test]
-fn denied_unpacked_provider_is_not_exported() {
-    let fixture = Fixture::standard();
-    add_unpacked(&fixture, OWN, "1.0.0", 7);
-    fixture.cx.write("provender.hcl", format!("deny \"{OWN}@1.0.0\" {{}}\n"));
-
-    let export = run_words(&fixture.cx, &format!("{EXPORT} --json")).expect_code(0).result();
-
-    assert_eq!(export["packages"], 0);
-    assert_eq!(export["omitted"][0]["reason"], "denied");
-}
-
 #[cfg(unix)]
 #[test]
 fn symlinks_are_named_and_stop_only_their_packages() {
@@ -197,25 +192,6 @@ fn source_that_is_no_mirror_is_an_error() {
         expect_error(&fixture.cx, line, exit_code::LOCAL, "is not a mirror");
     }
     run_words(&fixture.cx, "mirror receipt --mirror mirror").expect_code(0);
-}
-
-#[test]
-fn denial_of_an_unpacked_provider_is_transferred_and_not_lifted() {
-    let fixture = Fixture::standard();
-    let succeed = |line: &str| run_words(&fixture.cx, line).expect_code(0);
-    add_unpacked(&fixture, OWN, "1.0.0", 7);
-    import(&fixture, &succeed(EXPORT));
-
-    for block in ["deny", "allow"] {
-        succeed("mirror receipt receipt.json --mirror inside");
-        fixture.cx.write("provender.hcl", format!("{block} \"{OWN}@1.0.0\" {{}}\n"));
-        fixture.mirror([NET, CONFIG]).expect_code(0);
-        fixture.cx.write("provender.hcl", "");
-
-        import(&fixture, &succeed(&format!("{EXPORT} --since receipt.json")));
-        let index = fixture.cx.work_dir().join(format!("inside/{OWN}/1.0.0.json"));
-        assert!(!index.exists(), "{block}");
-    }
 }
 
 fn add_archive(fixture: &Fixture, dir: &str, version: &str) {

@@ -2,10 +2,10 @@
 
 mod path_arguments;
 #[cfg(unix)]
-mod project_file;
+pub(super) mod project_file;
 #[cfg(unix)]
 mod provider_requirements;
-mod root_settings;
+pub(super) mod root_settings;
 mod tool_choice;
 #[cfg(unix)]
-mod unknown_features;
+pub(super) mod unknown_features;

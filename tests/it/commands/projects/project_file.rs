@@ -1,4 +1,4 @@
-//! `provender.hcl`: where it is found, what commands take from it, and which releases it denies.
+//! `provender.hcl`: where it is found, and what commands take from it.
 
 use std::fs;
 
@@ -6,10 +6,10 @@ use insta::assert_snapshot;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::module_mirror::{app_address, registry_with_app_module};
 use provender_test_support::fixtures::names::{HOST, LINUX, NET};
-use provender_test_support::{Outcome, ProviderSpec, exit_code};
+use provender_test_support::{ProviderSpec, exit_code};
 
 /// `acme/net` with two major versions.
-fn fixture(project_file: &str) -> Fixture {
+pub(in crate::commands) fn fixture(project_file: &str) -> Fixture {
     let versions = ["1.0.0", "1.1.0", "1.2.0", "2.0.0", "2.1.0"];
     let net = versions.into_iter().fold(ProviderSpec::new("acme/net"), ProviderSpec::version);
     let fixture = Fixture::with_providers([net, ProviderSpec::new("acme/dns").version("0.1.0")]);
@@ -18,18 +18,11 @@ fn fixture(project_file: &str) -> Fixture {
 }
 
 /// The archives of `acme/TYPE` in the mirror, as `VERSION_PLATFORM`.
-fn mirrored_archives(fixture: &Fixture, ty: &str) -> Vec<String> {
+pub(in crate::commands) fn mirrored_archives(fixture: &Fixture, ty: &str) -> Vec<String> {
     let names = fixture.names(&format!("mirror/{HOST}/acme/{ty}"));
     let archives = names.iter().filter_map(|name| name.strip_suffix(".zip"));
     let prefix = format!("terraform-provider-{ty}_");
     archives.map(|name| name.trim_start_matches(&prefix).to_owned()).collect()
-}
-
-/// The version that the lock file selects.
-fn locked_version(fixture: &Fixture) -> Option<String> {
-    let text = fixture.lock_file()?;
-    let line = text.lines().find(|line| line.trim_start().starts_with("version"))?;
-    Some(line.split('"').nth(1)?.to_owned())
 }
 
 #[test]
@@ -54,37 +47,6 @@ fn a_typo_is_reported_with_its_line_and_nothing_changes() {
     "#);
     assert_eq!(fixture.lock_file(), None);
     fixture.run(["cache", "info"]).expect_code(0);
-}
-
-#[test]
-fn mirror_warns_of_rules_that_match_nothing() {
-    let file = format!(
-        "deny \"{HOST}/acme/net@1.2.3\" {{}}\nallow \"{HOST}/acme/ent\" {{}}\n\n  deny \"{HOST}/amce/net@~> 1.0\" {{}}\n"
-    );
-    // These rules get no warning: the first two may be precautions, and the third matches a
-    // version.
-    let others = format!(
-        "deny \"{HOST}/acme/net@>= 3\" {{}}\ndeny \"{HOST}/evil/x\" {{}}\ndeny \"{HOST}/acme/net@1.2.0\" {{}}\n"
-    );
-    let fixture = fixture(&(file + &others));
-
-    let outcome = fixture.mirror([NET]).expect_code(0);
-
-    let warnings: Vec<&str> =
-        outcome.stderr.lines().filter(|line| line.contains("matches no")).collect();
-    let warning = |rest: &str| format!("warning: provender.hcl:{rest}");
-    assert_eq!(
-        warnings,
-        [
-            warning(&format!("1: `{HOST}/acme/net@1.2.3` matches no published version")),
-            warning(&format!(
-                "2: `{HOST}/acme/ent` matches no provider of the mirror; did you mean `{NET}`?"
-            )),
-            warning(&format!(
-                "4: `{HOST}/amce/net@~> 1.0` matches no provider of the mirror; did you mean `{NET}`?"
-            )),
-        ]
-    );
 }
 
 #[test]
@@ -262,152 +224,4 @@ fn mirror_without_a_project_file_needs_arguments() {
 
     hint: pass an address such as `hashicorp/aws`, `--root DIR`, `--recursive` or `--lock FILE`, or list packages in `provender.hcl`
     ");
-}
-
-const DENIED: &str =
-    "`registry.example.test/acme/net` 2.1.0 is denied: deletes buckets (provender.hcl)";
-
-fn deny() -> String {
-    format!("deny \"{NET}@2.1.0\" {{ reason = \"deletes buckets\" }}\n")
-}
-
-/// Asserts that a run succeeded and reported that 2.1.0 was left out.
-#[track_caller]
-fn assert_denial_reported(outcome: &Outcome) {
-    assert_eq!(outcome.code, 0, "{outcome}");
-    assert!(outcome.stderr.contains(&format!("warning: {DENIED}\n")), "{outcome}");
-}
-
-#[test]
-fn denied_version_is_never_selected() {
-    let fixture = fixture(&deny());
-    fixture.root([("acme/net", "")]);
-
-    assert_denial_reported(&fixture.install([]));
-    assert_eq!(locked_version(&fixture).as_deref(), Some("2.0.0"));
-
-    assert_denial_reported(&fixture.run(["lock", "--upgrade", "--platform", LINUX]));
-    assert_eq!(locked_version(&fixture).as_deref(), Some("2.0.0"));
-
-    let outcome = fixture.run(["outdated", "--check", "--all"]);
-    assert_denial_reported(&outcome);
-    assert!(!outcome.stdout.contains("2.1.0"), "{outcome}");
-
-    let outcome = fixture.mirror([NET]).expect_code(0);
-    let line = format!("{NET} 2.1.0 is denied: deletes buckets\n");
-    assert!(outcome.stdout.starts_with(&line) && !outcome.stderr.contains("warning"), "{outcome}");
-    assert_eq!(mirrored_archives(&fixture, "net"), [format!("2.0.0_{LINUX}")]);
-
-    assert_denial_reported(&fixture.install(["--dir", "providers", NET]));
-
-    // With a locked version, `explain` would select none.
-    std::fs::remove_file(fixture.cx.work_dir().join(".terraform.lock.hcl")).unwrap();
-    assert_denial_reported(&fixture.run(["explain", "--platform", LINUX, NET]));
-}
-
-#[test]
-fn hint_leads_from_a_denied_version_that_is_pinned_to_another() {
-    for is_locked in [true, false] {
-        let fixture = fixture("");
-        fixture.root([("acme/net", "2.0.0")]);
-        if is_locked {
-            fixture.install([]).expect_code(0);
-        }
-        fixture.cx.write("provender.hcl", format!("deny \"{NET}@2.0.0\" {{}}\n"));
-
-        fixture
-            .install([])
-            .expect_failure(exit_code::NOT_FOUND, "run `provender upgrade --denied`");
-        fixture.run(["upgrade", "--denied"]).expect_code(0);
-
-        fixture.install([]).expect_code(0);
-        assert_eq!(locked_version(&fixture).as_deref(), Some("2.1.0"));
-    }
-}
-
-#[test]
-fn a_locked_version_that_is_denied_is_an_error_until_it_is_allowed_again() {
-    let fixture = fixture("");
-    fixture.root([("acme/net", "")]);
-    fixture.install([]).expect_code(0);
-    let lock_file = fixture.lock_file();
-    assert_eq!(locked_version(&fixture).as_deref(), Some("2.1.0"));
-
-    fixture.cx.write("provender.hcl", deny());
-    assert_snapshot!(fixture.install([]), @r#"
-    code: 12
-    --- stdout
-    --- stderr
-    error: `registry.example.test/acme/net` 2.1.0 is denied: deletes buckets (provender.hcl)
-
-    hint: run `provender upgrade --denied` to replace it
-    hint: to use it anyway, add `allow "registry.example.test/acme/net@2.1.0" {}` to the end of the project file
-    "#);
-
-    for arguments in [
-        &["install", "--locked", "--platform", LINUX][..],
-        &["lock", "--platform", LINUX],
-        &["mirror", "--to", "mirror", "--lock", ".terraform.lock.hcl", "--platform", LINUX],
-        &["mirror", "--to", "mirror", "--root", ".", "--platform", LINUX],
-    ] {
-        let outcome = fixture.cx.run(arguments).expect_code(exit_code::NOT_FOUND);
-        assert!(outcome.stderr.contains(DENIED), "{outcome}");
-    }
-    assert_eq!(fixture.lock_file(), lock_file);
-
-    // The replacement is older, so it is no upgrade.
-    let outcome = fixture.run(["outdated", "--check"]).expect_code(0);
-    assert!(outcome.stderr.contains(DENIED), "{outcome}");
-
-    let allow = format!("{}allow \"{NET}@2.1.0\" {{ reason = \"fixed\" }}\n", deny());
-    fixture.cx.write("provender.hcl", allow);
-    fixture.install([]).expect_code(0);
-
-    fixture.cx.write("provender.hcl", deny());
-    assert_denial_reported(&fixture.run(["lock", "--upgrade", "--platform", LINUX]));
-    assert_eq!(locked_version(&fixture).as_deref(), Some("2.0.0"));
-}
-
-#[test]
-fn error_explains_that_all_matching_versions_are_denied() {
-    let fixture = fixture(&format!("deny \"{NET}@~> 2.0\" {{ reason = \"no\" }}\n"));
-    fixture.root([("acme/net", ">= 2.0")]);
-
-    let outcome = fixture.install([]).expect_code(exit_code::NOT_FOUND);
-    let expected = "error: `registry.example.test/acme/net` 2.1.0 is denied: no (";
-    assert!(outcome.stderr.contains(expected), "{outcome}");
-}
-
-#[test]
-fn denied_modules_are_replaced_and_refused_where_they_are_locked() {
-    let fixture = registry_with_app_module();
-    let base = format!("{HOST}/acme/base/any");
-    fixture.cx.write("main.tf", format!("module \"b\" {{\n  source = \"{base}\"\n}}\n"));
-    let install = || fixture.install(["--modules-only"]);
-
-    install().expect_code(0);
-    let version = || {
-        let manifest = fixture.cx.read(".terraform/modules/modules.json");
-        ["1.0.0", "1.1.0"].into_iter().find(|version| manifest.contains(version))
-    };
-    assert_eq!(version(), Some("1.1.0"));
-
-    let denied = format!("`{base}` 1.1.0 is denied (");
-    // Registries ignore the case of names, and so must the rule.
-    fixture.cx.write("provender.hcl", format!("deny \"{HOST}/Acme/base/any@1.1.0\" {{}}\n"));
-    let outcome = install().expect_code(0);
-    assert!(outcome.stderr.contains(&denied), "{outcome}");
-    assert_eq!(version(), Some("1.0.0"));
-
-    fs::remove_file(fixture.cx.work_dir().join("provender.hcl")).unwrap();
-    fixture.run(["lock", "--modules-only", "--upgrade"]).expect_code(0);
-    fixture.cx.write("provender.hcl", format!("deny \"{base}@1.1.0\" {{}}\n"));
-    for outcome in
-        [install(), fixture.run(["lock", "--modules-only"]), fixture.mirror(["--root", "."])]
-    {
-        assert!(outcome.expect_code(exit_code::NOT_FOUND).stderr.contains(&denied));
-    }
-
-    let outcome = fixture.mirror([&base]).expect_code(0);
-    assert!(outcome.stderr.contains(&format!("+ module {base} 1.0.0\n")), "{outcome}");
 }

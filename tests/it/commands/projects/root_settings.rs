@@ -6,11 +6,10 @@ use provender_test_support::signing::Signer;
 use provender_test_support::{ProviderSpec, Signing, exit_code};
 use serde_json::json;
 
-const DENY: &str = "deny \"registry.example.test/acme/net@1.1.0\" {}\n";
-const ALLOW: &str = "allow \"registry.example.test/acme/net@1.1.0\" {}\n";
+pub(in crate::commands) const DENY: &str = "deny \"registry.example.test/acme/net@1.1.0\" {}\n";
 
 /// The root modules `app` and `team/db`, with project files at the top and in `team`.
-fn repository(fixture: Fixture, top: &str, team: &str) -> Fixture {
+pub(in crate::commands) fn repository(fixture: Fixture, top: &str, team: &str) -> Fixture {
     fixture.cx.write(".git/HEAD", "");
     fixture.cx.write("provender.hcl", format!("platforms = [\"{LINUX}\"]\n{top}"));
     fixture.cx.write("team/provender.hcl", team);
@@ -22,7 +21,7 @@ fn repository(fixture: Fixture, top: &str, team: &str) -> Fixture {
     fixture
 }
 
-fn lock_file(fixture: &Fixture, dir: &str) -> String {
+pub(in crate::commands) fn lock_file(fixture: &Fixture, dir: &str) -> String {
     fixture.cx.read(&format!("{dir}/.terraform.lock.hcl"))
 }
 
@@ -44,31 +43,6 @@ fn nested_file_sets_the_tool_and_the_platforms_below_it() {
         fixture.run(["-C", dir, "lock", "--check"]).expect_code(0);
     }
     fixture.run(["verify", "--recursive", "--registry"]).expect_code(0);
-}
-
-#[test]
-fn nested_denial_applies_only_below_its_file() {
-    for command in ["lock", "install"] {
-        let fixture = repository(Fixture::standard(), "", DENY);
-
-        for command in [command, "upgrade"] {
-            fixture.run([command, "--recursive", "--platform", LINUX]).expect_code(0);
-
-            assert!(lock_file(&fixture, "app").contains("\"1.1.0\""), "{command}");
-            assert!(lock_file(&fixture, "team/db").contains("\"1.0.0\""), "{command}");
-        }
-    }
-}
-
-#[test]
-fn nested_file_cannot_allow_what_the_top_denies() {
-    for dir in [".", "team", "team/db"] {
-        let fixture = repository(Fixture::standard(), DENY, ALLOW);
-
-        fixture.run(["-C", dir, "lock", "--recursive"]).expect_code(0);
-
-        assert!(lock_file(&fixture, "team/db").contains("\"1.0.0\""), "{dir}");
-    }
 }
 
 #[test]

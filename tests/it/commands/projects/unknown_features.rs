@@ -12,7 +12,7 @@ use provender_test_support::fixtures::remote_module::{
 use provender_test_support::module::call;
 
 /// A root module that is locked and mirrored, and then gets the file `name`.
-fn with_feature(name: &str, text: &str) -> Fixture {
+pub(in crate::commands) fn with_feature(name: &str, text: &str) -> Fixture {
     let fixture = registry_with_remote_module();
     write_program(&fixture, "bin/terraform", "echo started");
     fixture.cx.write("main.tf", remote_module_call());
@@ -25,7 +25,7 @@ fn with_feature(name: &str, text: &str) -> Fixture {
     fixture
 }
 
-fn block() -> String {
+pub(in crate::commands) fn block() -> String {
     format!("library \"names\" {{\n  source = \"{HOST}/acme/names/any\"\n}}\n")
 }
 
@@ -76,7 +76,7 @@ fn exit_codes(fixture: &Fixture) -> String {
 }
 
 #[track_caller]
-fn assert_is_named(outcome: &Outcome) {
+pub(in crate::commands) fn assert_is_named(outcome: &Outcome) {
     let text = &outcome.stderr;
     assert!(text.contains("is not understood") && text.contains("Terraform 1.17"), "{outcome}");
     assert!(!text.contains("invalid"), "{outcome}");
@@ -151,18 +151,6 @@ fn block_without_a_source_only_keeps_unused_locks() {
 }
 
 #[test]
-fn unknown_function_in_a_locked_source_stops_only_the_tool() {
-    let fixture = with_feature("main.tf", "module \"far\" {\n  source = future(\"a\")\n}\n");
-
-    assert_is_named(&fixture.run(["lock", "--check"]).expect_code(0));
-    assert_is_named(&fixture.run(["mirror", "--to", "mirror", "--root", "."]).expect_code(0));
-    fixture.run(["verify"]).expect_code(0);
-
-    let outcome = fixture.run(["exec", "terraform", "get"]).expect_code(exit_code::LOCAL);
-    assert!(outcome.stderr.contains("ignore the module lock"), "{outcome}");
-}
-
-#[test]
 fn record_of_the_tool_stays_in_the_manifest() {
     let fixture = with_feature("new.tf", &call("child", "./child"));
     fixture.cx.write("child/main.tf", "");
@@ -173,24 +161,6 @@ fn record_of_the_tool_stays_in_the_manifest() {
 
     let manifest = fixture.cx.read(MANIFEST);
     assert!(manifest.contains(record) && manifest.contains("child"), "{manifest}");
-}
-
-#[test]
-fn deny_rule_lets_the_tool_use_what_it_has_installed_unless_that_is_denied() {
-    let fixture = with_feature("new.tf", &block());
-    write_program(&fixture, "bin/terraform", "echo \"$@\"");
-    let record =
-        format!(r#"{{"Key":"library:names","Source":"{HOST}/acme/names/any","Version":"1.0.0"}}"#);
-    fixture.cx.write(MANIFEST, fixture.cx.read(MANIFEST).replace("]}", &format!(",{record}]}}")));
-
-    fixture.cx.write("provender.hcl", "deny \"acme/other\" {}\n");
-    assert_eq!(
-        fixture.run(["exec", "terraform", "init"]).expect_code(0).stdout,
-        "init -get=false\n"
-    );
-
-    fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/names/any\" {{}}\n"));
-    fixture.run(["exec", "terraform", "init"]).expect_failure(exit_code::LOCAL, "is denied");
 }
 
 #[test]
@@ -207,18 +177,4 @@ fn argument_in_a_lock_entry_stays_with_its_version() {
 
     fixture.run(["lock", "--upgrade"]).expect_code(0);
     assert!(!fixture.lock_file().unwrap().contains("signer"));
-}
-
-#[test]
-fn unknown_flag_may_have_a_separate_value() {
-    let fixture = with_feature("provender.hcl", "deny \"acme/other\" {}\n");
-    let touch = format!("command -p touch -t 209901010000 {MANIFEST}");
-    write_program(&fixture, "bin/terraform", &format!("echo started; {touch}"));
-
-    let outcome = fixture.run(["exec", "terraform", "get", "-region", "eu"]).expect_code(0);
-    assert_eq!((&*outcome.stdout, &*outcome.stderr), ("started\n", ""));
-
-    fixture
-        .run(["exec", "terraform", "get", "-update", "dir"])
-        .expect_failure(exit_code::LOCAL, "an argument is not an option");
 }

@@ -11,7 +11,7 @@ use provender_test_support::serve::MirrorServer;
 use provender_test_support::signing::Signer;
 use provender_test_support::{TestBucket, TestContext, exit_code, tree};
 
-fn publish_both(cx: &TestContext, mirror: &str, size: usize) {
+pub(in crate::commands) fn publish_both(cx: &TestContext, mirror: &str, size: usize) {
     write_dist(cx, "1.0.0", size, Signer::publisher());
 
     run_words(cx, &format!("publish {VPC}@1.0.0 vpc --mirror {mirror}")).expect_code(0);
@@ -20,14 +20,14 @@ fn publish_both(cx: &TestContext, mirror: &str, size: usize) {
 }
 
 /// The names and digests of the archives in a mirror.
-fn packages(cx: &TestContext, mirror: &str) -> Vec<String> {
+pub(in crate::commands) fn packages(cx: &TestContext, mirror: &str) -> Vec<String> {
     let mut files = tree::tree_with_digests(&cx.work_dir().join(mirror));
     files.retain(|line| line.contains(".zip"));
     files
 }
 
 /// Exports a mirror, and returns the command that imports it.
-fn export(cx: &TestContext, from: &str, to: &str) -> String {
+pub(in crate::commands) fn export(cx: &TestContext, from: &str, to: &str) -> String {
     let result = run_words(cx, &format!("mirror export x.tar --mirror {from} --json")).result();
     format!("mirror import x.tar --mirror {to} --digest {}", result["digest"].as_str().unwrap())
 }
@@ -140,19 +140,6 @@ fn release_that_a_restored_catalog_lacks_is_not_replaced() {
 }
 
 #[test]
-fn denied_version_keeps_its_files_and_its_status() {
-    let cx = publisher_context();
-    publish_both(&cx, "m", 10);
-    cx.write("provender.hcl", format!("deny \"{VPC}\" {{}}"));
-    run_words(&cx, "mirror --config provender.hcl --to m").expect_code(0);
-
-    publish_both(&cx, "m", 10);
-
-    assert!(cx.work_dir().join(format!("m/modules/{VPC}/unlisted/1.0.0/module.zip")).exists());
-    run_words(&cx, "mirror verify --mirror m").expect_code(0);
-}
-
-#[test]
 fn deleted_version_never_comes_back() {
     let cx = publisher_context();
     publish_both(&cx, "m", 10);
@@ -247,25 +234,6 @@ fn transfer_names_the_command_instead_of_deleting() {
 }
 
 #[test]
-fn denied_release_is_transferred_with_its_packages() {
-    let cx = publisher_context();
-    publish_both(&cx, "m", 10);
-    let rules = cx.write("provender.hcl", format!("deny \"{PUBLISHED_NET}\" {{}}"));
-    run_words(&cx, "mirror copy --from m --to denied --config provender.hcl").expect_code(0);
-    fs::remove_file(rules).unwrap();
-
-    run_words(&cx, &export(&cx, "denied", "inside")).expect_code(0);
-
-    let packages = packages(&cx, "inside");
-    assert_eq!(packages.iter().filter(|line| line.contains("unlisted/")).count(), 2);
-    run_words(&cx, "mirror verify --mirror inside").expect_code(0);
-
-    write_dist(&cx, "1.0.0", 20, Signer::publisher());
-    let publish = format!("publish {PUBLISHED_NET}@1.0.0 --key key.asc --mirror inside");
-    expect_error(&cx, &publish, exit_code::VERIFICATION, "already published");
-}
-
-#[test]
 fn copy_of_other_platforms_reserves_the_number() {
     let cx = publisher_context();
     publish_both(&cx, "m", 10);
@@ -341,23 +309,4 @@ fn interrupted_release_is_hidden_until_the_same_content_finishes_it() {
 
     publish_both(&cx, &mirror, 10);
     run_words(&cx, &format!("mirror verify --mirror {mirror}")).expect_code(0);
-}
-
-#[test]
-fn deleted_release_stays_denied_and_copies_get_the_denial() {
-    let cx = publisher_context();
-    publish_both(&cx, "m", 10);
-    run_words(&cx, "mirror copy --from m --to copy").expect_code(0);
-
-    cx.write("provender.hcl", format!("deny \"{VPC}\" {{ reason = \"malware\" }}\n"));
-    run_words(&cx, &format!("mirror delete {VPC}@1.0.0 --mirror m --yes --config provender.hcl"))
-        .expect_code(0);
-    cx.write("provender.hcl", "");
-    run_words(&cx, "mirror copy --from m --to copy").expect_code(0);
-
-    for mirror in ["m", "copy"] {
-        run_words(&cx, &format!("mirror verify --mirror {mirror}")).expect_code(0);
-        let listing = run_words(&cx, &format!("mirror list --mirror {mirror}"));
-        assert!(listing.stdout.contains("malware"), "{listing}");
-    }
 }

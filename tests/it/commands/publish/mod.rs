@@ -1,7 +1,7 @@
 //! `provender publish` and `provender mirror delete`. Promise 9 is in `security/uploads.rs`.
 
 mod from;
-mod immutability;
+pub(super) mod immutability;
 mod modules;
 mod providers;
 mod upload;

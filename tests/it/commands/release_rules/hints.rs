@@ -14,7 +14,7 @@ use provender_test_support::{Outcome, exit_code};
 
 use super::git_tags::{deny, vpc};
 
-fn fixture() -> Fixture {
+pub(in crate::commands) fn fixture() -> Fixture {
     let net = net_with_versions(["1.0.0", "1.1.0", "1.2.0", "2.0.0"]);
     let fixture = registry_with_remote_module().locking_only_linux();
     fixture.registry.publish(&net);
@@ -24,14 +24,14 @@ fn fixture() -> Fixture {
     fixture
 }
 
-fn deny_labels(fixture: &Fixture, labels: &[&str]) {
+pub(in crate::commands) fn deny_labels(fixture: &Fixture, labels: &[&str]) {
     let rules = labels.iter().map(|label| format!("deny \"{HOST}/acme/{label}\" {{}}\n"));
     fixture.cx.write("provender.hcl", rules.collect::<Vec<_>>().concat());
 }
 
 /// The arguments of the only command in the hints of `outcome`.
 #[track_caller]
-fn hinted_command(outcome: &Outcome) -> &str {
+pub(in crate::commands) fn hinted_command(outcome: &Outcome) -> &str {
     let commands: Vec<_> = outcome.stderr.split("`provender ").skip(1).collect();
     let [command] = commands[..] else { panic!("{outcome}") };
     command.split('`').next().unwrap()
@@ -120,21 +120,6 @@ fn root_module_that_shares_the_edited_constraint_moves_too_and_is_named() {
         assert!(["dev", "prod"].iter().all(|root| locks_version(&fixture, root, "1.2.0")));
         fixture.run(["check"]).expect_code(0);
     }
-}
-
-#[cfg(unix)]
-#[test]
-fn shim_names_the_replacement_before_a_plan() {
-    let fixture = fixture();
-    provender_test_support::fixtures::basic::write_program(&fixture, "bin/terraform", "");
-    fixture.root([("acme/net", "1.2.0")]);
-    fixture.run(["install"]).expect_code(0);
-    deny_labels(&fixture, &["net@1.2.0"]);
-
-    let outcome = fixture.run(["exec", "--", "terraform", "plan"]);
-
-    fixture.cx.run(hinted_command(&outcome).split(' ')).expect_code(0);
-    assert!(fixture.cx.read("main.tf").contains("1.1.0"));
 }
 
 #[test]

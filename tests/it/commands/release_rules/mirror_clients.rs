@@ -1,14 +1,23 @@
 //! A mirror's denial reaches the packages that are already installed.
 
+#[cfg(unix)]
+use std::fs;
+
 use provender_test_support::fixtures::air_gap::fill_with_modules;
 use provender_test_support::fixtures::basic::Fixture;
+#[cfg(unix)]
+use provender_test_support::fixtures::module_mirror::mirror_dir;
 use provender_test_support::fixtures::module_mirror::registry_with_app_module;
+#[cfg(unix)]
+use provender_test_support::fixtures::names::LINUX;
 use provender_test_support::fixtures::names::{HOST, NET};
 use provender_test_support::fixtures::provider_mirror::with_mirrored_versions;
+#[cfg(unix)]
+use provender_test_support::module::call;
 use provender_test_support::{Reply, TestServer, exit_code};
 
 /// Runs in a directory without root modules, which would need the denied release.
-fn deny(fixture: &Fixture, mirror: &str, label: &str) {
+pub(in crate::commands) fn deny(fixture: &Fixture, mirror: &str, label: &str) {
     fixture
         .cx
         .write("operator/rules.hcl", format!("deny \"{label}\" {{ reason = \"withdrawn\" }}"));
@@ -17,7 +26,7 @@ fn deny(fixture: &Fixture, mirror: &str, label: &str) {
 }
 
 /// `acme/net` 1.0.0 is installed from `mirror`, which a `network_mirror` block names.
-fn installed_from_network_mirror() -> (Fixture, TestServer) {
+pub(in crate::commands) fn installed_from_network_mirror() -> (Fixture, TestServer) {
     let mut fixture = with_mirrored_versions(&["1.0.0", "1.1.0"]);
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     fixture.methods(&format!("network_mirror {{ url = \"{}\" }}", server.url("/")));
@@ -112,31 +121,31 @@ fn installed_provider_works_if_a_web_server_hides_the_catalogs() {
 
 #[cfg(unix)]
 #[test]
-fn exec_asks_the_mirror_before_a_provider_starts() {
-    use provender_test_support::fixtures::basic::{run_line, write_program};
+fn reason_for_a_denied_version_is_given_with_and_without_a_lock_file() {
+    let fixture = registry_with_app_module();
+    let base = format!("{HOST}/acme/base/any");
+    fixture.root_in("provider", [("acme/net", "")]);
+    fixture.cx.write("module/main.tf", call("base", &base));
+    fixture.mirror([&base]).expect_code(0);
+    let from = mirror_dir(&fixture).display().to_string();
 
-    let (fixture, server) = installed_from_network_mirror();
-    write_program(&fixture, "bin/terraform", "echo 'Terraform v1.9.0'");
-    fixture.cx.write("tfplan", "");
-    run_line(&fixture, "exec -- terraform plan").expect_code(0);
-
-    deny(&fixture, "mirror", &format!("{NET}@< 1.1"));
-    for command in ["plan", "show", "apply tfplan"] {
-        run_line(&fixture, &format!("exec -- terraform {command}")).expect_failure(1, "withdrawn");
+    for root in ["provider", "module"] {
+        fixture.run(["-C", root, "lock", "--mirror", &from, "--platform", LINUX]).expect_code(0);
     }
 
-    for (status, command, runs) in [
-        (503, "plan", true),
-        (503, "apply tfplan", true),
-        (401, "show tfplan", true),
-        (401, "validate", true),
-        (401, "plan", false),
-        (401, "apply tfplan", false),
-    ] {
-        server.intercept(move |_| Some(Reply::status(status)));
-        let outcome = run_line(&fixture, &format!("exec -- terraform {command}"));
-        let result = (outcome.code == 0, outcome.stderr.contains("cannot ask the mirror"));
-        assert_eq!(result, (runs, runs), "{status} {command}: {outcome}");
+    let deny = |what: &str| format!("deny \"{what}\" {{\n  reason = \"CVE-1\"\n}}\n");
+    let rules = [deny(&format!("{HOST}/acme/net@1.0.0")), deny(&format!("{base}@1.1.0"))];
+    fixture.cx.write("rules.hcl", rules.concat());
+    fixture.mirror([&format!("{HOST}/acme/dns"), "--config", "rules.hcl"]).expect_code(0);
+
+    for (root, lock) in [("provider", ".terraform.lock.hcl"), ("module", ".provender.lock.hcl")] {
+        let locked =
+            fixture.install_in(root, ["--mirror", &from]).expect_code(exit_code::NOT_FOUND);
+        fs::remove_file(fixture.cx.work_dir().join(root).join(lock)).unwrap();
+        let unlocked =
+            fixture.install_in(root, ["--mirror", &from]).expect_code(exit_code::NOT_FOUND);
+        for outcome in [locked, unlocked] {
+            assert!(outcome.stderr.contains("is denied: CVE-1"), "{outcome}");
+        }
     }
-    run_line(&fixture, "exec --offline -- terraform apply tfplan").expect_code(0);
 }

@@ -3,13 +3,23 @@
 mod allowed_sources;
 mod bypasses;
 #[cfg(unix)]
+mod deny;
+#[cfg(unix)]
 mod deprecation;
 mod first_hint;
-mod git_tags;
-mod hints;
+pub(super) mod git_tags;
+pub(super) mod hints;
 #[cfg(unix)]
 mod matrix;
 mod minimum_age;
-mod mirror;
-mod mirror_clients;
+pub(super) mod mirror;
+pub(super) mod mirror_clients;
 mod mirror_index;
+mod nested_files;
+#[cfg(unix)]
+mod publish;
+mod replacement;
+#[cfg(unix)]
+mod serve;
+#[cfg(unix)]
+mod units;

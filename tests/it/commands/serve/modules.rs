@@ -5,7 +5,7 @@ use std::path::Path;
 
 use insta::assert_snapshot;
 use provender_test_support::archive::{archive_file, zip};
-use provender_test_support::fixtures::basic::{Fixture, required_providers};
+use provender_test_support::fixtures::basic::required_providers;
 use provender_test_support::fixtures::git::{LFS_POINTER, add_submodule, require_password};
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::names::HOST;
@@ -96,28 +96,6 @@ fn subdirectory_of_a_module_need_not_be_ascii() {
     let server = serve_pull_through(&origins, &[]);
 
     assert_location(&server, "1.0.0", "module.zip//módulos");
-}
-
-#[test]
-fn new_module_versions_are_held_back() {
-    let origins = pull_through_origins();
-    publish_vpc_locations(&origins, &[("1.0.0", "./m.zip"), ("1.1.0", "./m.zip")]);
-    let Fixture { cx, registry } = &origins.base;
-    let now = jiff::Timestamp::now().to_string();
-    let list = [("1.0.0", "2020-01-01T00:00:00Z"), ("1.1.0", &now)]
-        .map(|(version, date)| json!({ "version": version, "discovered": date }));
-    let list = json!({ "modules": [{ "versions": list }] });
-    registry.route(&format!("{VPC_ORIGIN_PATH}/versions"), Reply::json(&list));
-
-    cx.write("provender.hcl", "min_age = \"7d\"\n");
-    let server = serve_pull_through(&origins, &[]);
-    let get = |name: &str| server.get(&format!("{VPC_SERVED_PATH}/{name}"));
-
-    assert_eq!(["1.1.0/module.zip", "1.0.0/download"].map(|name| get(name).status()), [410, 200]);
-
-    let list: serde_json::Value = serde_json::from_slice(&get("versions").body).unwrap();
-    let expected = json!([{ "version": "1.0.0", "discovered": "2020-01-01T00:00:00Z" }]);
-    assert_eq!(list["modules"][0]["versions"], expected);
 }
 
 #[test]
@@ -354,25 +332,4 @@ fn list_of_a_module_warns_while_the_upstream_is_down() {
         let listed = client.run(["versions", &format!("{HOST}/acme/vpc/aws"), source]);
         assert!(listed.code == 0 && listed.stderr.contains("its stored versions"), "{listed}");
     }
-}
-
-#[test]
-fn denied_repository_is_refused_without_a_request() {
-    let origins = pull_through_origins();
-    let allowed = origins.repository("net");
-    allowed.commit([("main.tf", "")], "v1");
-    origins.repository("evil").commit([("main.tf", "")], "v1");
-    let rules =
-        format!("deny \"**\" {{ reason = \"not approved\" }}\nallow \"{}\" {{}}\n", allowed.url);
-    origins.base.cx.write("provender.hcl", rules);
-
-    let server = serve_pull_through(&origins, &[]);
-    let host = origins.server.host();
-    let refs =
-        |name| server.get(&format!("git/{host}/{name}.git/info/refs?service=git-upload-pack"));
-
-    let denied = refs("evil");
-    assert!(denied.status() == 410 && denied.text().contains("not approved"), "{denied:?}");
-    assert_eq!(origins.requests(), [""; 0]);
-    assert_eq!(refs("net").status(), 200);
 }

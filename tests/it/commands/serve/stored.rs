@@ -7,7 +7,7 @@ use std::path::Path;
 use insta::assert_snapshot;
 use provender_foundation::hash::Sha256Digest;
 use provender_test_support::archive::{archive_file, zip};
-use provender_test_support::fixtures::basic::{CONFIG, Fixture};
+use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::names::{HOST, LINUX, NET};
 use provender_test_support::fixtures::served_mirror::{
@@ -163,50 +163,6 @@ fn changes_show_without_a_restart() {
 
     fs::remove_file(catalog).unwrap();
     assert_eq!(statuses(), [404, 404]);
-}
-
-#[test]
-fn denied_versions_are_refused_with_the_reason() {
-    let mut fixture = Fixture::standard();
-    mirror_to(&fixture, "mirror", &format!("{NET}@1.0.0"));
-    mirror_module(&mut fixture, &["1.0.0", "2.0.0", "3.0.0"]);
-
-    let rules = [format!("{NET}@1.0.0"), format!("{HOST}/acme/vpc/aws@!= 2.0.0")];
-    let rules =
-        rules.map(|release| format!("deny \"{release}\" {{ reason = \"deletes buckets\" }}\n"));
-    fixture.cx.write("provender.hcl", rules.concat());
-    fixture.mirror([NET, CONFIG]).expect_code(0);
-
-    let server = MirrorServer::start(&fixture.cx, "mirror");
-    let module = format!("modules/{HOST}/acme/vpc/aws");
-    for path in [
-        format!("{NET}/1.0.0/download/linux/amd64"),
-        format!("{NET}/1.0.0.json"),
-        served_archive_path("1.0.0"),
-        format!("{module}/1.0.0/download"),
-        format!("{module}/1.0.0/module.zip"),
-    ] {
-        let response = server.get(&path);
-        assert_eq!(response.status(), 410, "{path}");
-        for text in [response.head.lines().next().unwrap(), &response.text()] {
-            assert!(text.contains(" 1.0.0 is denied: deletes buckets"), "{path}: {text}");
-        }
-    }
-
-    // The list omits the denied 3.0.0, because a call without a constraint would select it and fail.
-    let list: serde_json::Value =
-        serde_json::from_str(&server.get(&format!("{module}/versions")).text()).unwrap();
-    let listed = list["modules"][0]["versions"].as_array().unwrap();
-    assert_eq!(
-        listed.iter().map(|entry| &entry["version"]).collect::<Vec<_>>(),
-        ["1.0.0", "2.0.0"]
-    );
-
-    assert_eq!(server.get(&format!("{NET}/versions")).status(), 200);
-    fixture.cx.write("provender.hcl", format!("deny \"{NET}\" {{ reason = \"abandoned\" }}\n"));
-    fixture.mirror([CONFIG]).expect_code(0);
-    let head = server.get(&format!("{NET}/versions")).head;
-    assert!(head.contains(" 410 2.0.0, 1.0.0 are denied: abandoned"), "{head}");
 }
 
 #[test]

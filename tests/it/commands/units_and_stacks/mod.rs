@@ -3,9 +3,9 @@
 mod autoinclude;
 mod hooks;
 mod moving_sources;
-mod remote_locks;
+pub(super) mod remote_locks;
 mod shared_locks;
-mod stacks;
+pub(super) mod stacks;
 mod templates;
 mod units;
 mod unknown_values;

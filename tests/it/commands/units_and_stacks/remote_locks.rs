@@ -18,7 +18,7 @@ fn with_two_versions(provider: ProviderSpec) -> ProviderSpec {
 }
 
 /// The unit `live`. Its source locks `acme/dns` and `acme/net` at 1.0.0, with an unpublished hash.
-fn repository() -> Fixture {
+pub(in crate::commands) fn repository() -> Fixture {
     repository_with(|locks| locks.replace("hashes = [", &format!("hashes = [\n    \"{FORGED}\",")))
 }
 
@@ -95,24 +95,6 @@ fn mirror_and_cache_get_the_versions_of_the_source() {
     assert!(fixture.mirrored("net").join("1.0.0.json").exists());
     let requests = fixture.registry.request_lines();
     assert!(requests.iter().all(|line| !line.contains("1.1.0")), "{requests:?}");
-}
-
-#[test]
-fn release_policy_applies_to_the_versions_of_the_source() {
-    let fixture = repository();
-
-    for (rule, reason) in [
-        ("min_age = \"7d\"".to_owned(), "it is too new"),
-        (format!("deny \"{HOST}/acme/net@1.0.0\" {{}}"), "is denied"),
-    ] {
-        fixture.cx.write("provender.hcl", rule);
-
-        let outcome = run_line(&fixture, "lock -C live").expect_code(exit_code::NOT_FOUND);
-        assert!(outcome.stderr.contains("the unit's source locks"), "{outcome}");
-        assert_eq!(versions_in_lock_file(&fixture, "live"), None);
-        run_line(&fixture, "mirror --root live --to mirror")
-            .expect_failure(exit_code::NOT_FOUND, reason);
-    }
 }
 
 #[test]
@@ -255,20 +237,6 @@ fn upgraded_source_brings_its_own_entries() {
     run_line(&fixture, "upgrade module.terragrunt-source -C live").expect_code(0);
 
     assert_eq!(versions_in_lock_file(&fixture, "live").unwrap(), "1.1.0 1.1.0");
-}
-
-#[test]
-fn hint_for_a_denied_version_keeps_the_providers_that_were_named() {
-    let fixture = repository();
-    let deny = |name| format!("deny \"{HOST}/acme/{name}@1.0.0\" {{}}\n");
-    fixture.cx.write("provender.hcl", ["dns", "net"].map(deny).concat());
-    let hinted = format!("lock {NET} --upgrade {HOST}/acme/dns --chdir live --tool tofu");
-
-    let outcome = run_line(&fixture, &format!("lock --upgrade {NET} -C live"))
-        .expect_failure(exit_code::NOT_FOUND, &format!("`provender {hinted}`"));
-
-    assert_eq!(outcome.stderr.matches("`provender lock").count(), 1, "{outcome}");
-    run_line(&fixture, &hinted).expect_code(0);
 }
 
 #[test]

@@ -14,11 +14,14 @@ use provender_test_support::fixtures::remote_module::{
 use provender_test_support::fixtures::terragrunt::{init_repository, versions_in_lock_file};
 use provender_test_support::fixtures::upgrade::publish_module_releases;
 
-const UNIT: &str = "prod/.terragrunt-stack/eu/.terragrunt-stack/app";
-const COPY: &str = "prod/.terragrunt-stack/eu/.terragrunt-stack/app/.terragrunt-cache/x/y";
+pub(in crate::commands) const UNIT: &str = "prod/.terragrunt-stack/eu/.terragrunt-stack/app";
+
+pub(in crate::commands) const COPY: &str =
+    "prod/.terragrunt-stack/eu/.terragrunt-stack/app/.terragrunt-cache/x/y";
+
 const KEPT: &str = "prod/.provender-locks/eu/app";
 
-fn member(kind: &str, path: &str) -> String {
+pub(in crate::commands) fn member(kind: &str, path: &str) -> String {
     format!("{kind} \"{path}\" {{\n  source = \"../x\"\n  path = \"{path}\"\n}}\n")
 }
 
@@ -274,7 +277,7 @@ fn upgrade_of_several_units_prints_one_note_about_their_copies() {
 }
 
 /// A generated and locked unit that calls `acme/far/any` 1.0.0, with an initialized working copy.
-fn initialized_unit() -> Fixture {
+pub(in crate::commands) fn initialized_unit() -> Fixture {
     let mut fixture = registry_with_remote_module();
     init_repository(&mut fixture, ".terragrunt-stack\n");
     publish_module_releases(&fixture, "far", &[("1.0.0", "# one"), ("2.0.0", "# two")]);
@@ -300,13 +303,13 @@ fn initialized_unit() -> Fixture {
     fixture
 }
 
-fn call_far(fixture: &Fixture, dir: &str, version: &str) {
+pub(in crate::commands) fn call_far(fixture: &Fixture, dir: &str, version: &str) {
     let call = remote_module_call().replace('}', &format!("  version = \"{version}\"\n}}"));
     fixture.cx.write(&format!("{dir}/call.tf"), call);
 }
 
 /// Returns what the shim prints.
-fn run_in_copy(fixture: &Fixture, command: &str) -> String {
+pub(in crate::commands) fn run_in_copy(fixture: &Fixture, command: &str) -> String {
     run_line(fixture, &format!("exec -- tofu -chdir={COPY} {command}")).expect_code(0).stderr
 }
 
@@ -344,35 +347,6 @@ fn provider_that_a_working_copy_lacks_is_listed() {
 
     assert!(outcome.stdout.contains("missing"), "{outcome}");
     assert!(!outcome.stderr.contains("nothing is installed"), "{outcome}");
-}
-
-#[test]
-fn shim_says_that_a_call_no_longer_matches_its_lock_entry() {
-    let fixture = initialized_unit();
-    for dir in [UNIT, COPY] {
-        call_far(&fixture, dir, "2.0.0");
-    }
-
-    for (command, text) in
-        [("init", "not locked"), ("init -upgrade", "not locked"), ("plan", "`far` runs unlocked")]
-    {
-        let stderr = run_in_copy(&fixture, command);
-        assert!(stderr.contains(text) && stderr.contains("lock --root "), "{command}: {stderr}");
-    }
-
-    run_line(&fixture, &format!("lock --root {UNIT}")).expect_code(0);
-    assert_eq!(run_in_copy(&fixture, "plan"), "");
-}
-
-#[test]
-fn shim_warns_about_a_changed_stack() {
-    let fixture = initialized_unit();
-    fixture.cx.write("prod/terragrunt.stack.hcl", member("stack", "eu") + &member("unit", "db"));
-
-    for command in ["init", "plan"] {
-        let stderr = run_in_copy(&fixture, command);
-        assert!(stderr.contains("has changed since it was generated"), "{command}: {stderr}");
-    }
 }
 
 #[test]

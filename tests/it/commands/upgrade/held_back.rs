@@ -239,19 +239,6 @@ fn provider_that_is_not_named_is_not_downgraded() {
 }
 
 #[test]
-fn denied_module_is_not_reported_as_changed() {
-    let fixture = with_module("");
-    fixture.cx.write("main.tf", constrained_module_call("\"1.0.0\""));
-    fixture.run(["lock", "--platform", LINUX]).expect_code(0);
-    let rule = format!("deny \"{HOST}/acme/far/any@1.0.0\" {{ reason = \"withdrawn\" }}\n");
-    fixture.cx.write("provender.hcl", rule);
-
-    let stderr = fixture.install(["--locked"]).stderr;
-
-    assert!(stderr.contains("withdrawn") && !stderr.contains("saved plan"), "{stderr}");
-}
-
-#[test]
 fn one_cause_in_several_files_is_one_warning() {
     let fixture = Fixture::standard();
     for dir in ["a", "b", "c"] {

@@ -9,8 +9,6 @@ mod held_back;
 mod locals;
 mod stages;
 
-use std::time::Duration;
-
 use insta::assert_snapshot;
 use provender_test_support::fixtures::basic::{
     Fixture, net_with_minor_versions, required_providers,
@@ -112,37 +110,6 @@ fn many_edited_files_are_counted() {
 
     let outcome = run_upgrade(&fixture, &["-r"]).expect_code(0);
     assert!(outcome.stdout.contains("(4 root modules)\nedited 4 files\n"), "{outcome}");
-}
-
-#[test]
-fn denied_and_young_releases_are_skipped() {
-    let days = |count: u64| Duration::from_secs(count * 24 * 3600 + 60);
-    let versions = [("1.0.0", 40), ("1.1.0", 30), ("1.2.0", 20), ("1.3.0", 1)];
-    let add = |spec: ProviderSpec, (version, age)| spec.version(version).age(days(age));
-    let fixture =
-        Fixture::with_providers([versions.into_iter().fold(ProviderSpec::new("acme/net"), add)]);
-
-    fixture.root([("acme/net", "1.0.0")]);
-    let rules = format!("min_age = \"7d\"\ndeny \"{HOST}/acme/net@1.2.0\" {{}}\n");
-    fixture.cx.write("provender.hcl", rules);
-
-    assert_snapshot!(run_upgrade(&fixture, &["--format", "markdown", "-q"]), @"
-    code: 0
-    --- stdout
-    | Package | Old | New | Age | Signer | Root modules |
-    |---|---|---|---|---|---|
-    | `registry.example.test/acme/net` | `1.0.0` | `1.1.0` | 30 days |  | `.` |
-
-    Held back:
-
-    - `registry.example.test/acme/net` `1.3.0`: `it is too new`
-    --- stderr
-    ");
-    assert_eq!(fixture.cx.read("main.tf"), required_providers([("acme/net", "1.1.0")]));
-
-    let held_back = &fixture.run(["outdated", "--json"]).result()["outdated"][0]["held_back"];
-    assert_eq!(held_back["version"], "1.3.0");
-    assert!(held_back["until"].as_str().is_some_and(|time| time.ends_with('Z')), "{held_back}");
 }
 
 #[test]

@@ -4,15 +4,14 @@ use std::fs;
 use std::time::Duration;
 
 use insta::assert_snapshot;
-use provender_test_support::ProviderSpec;
-use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{CONFIG, Fixture, net_with_minor_versions};
 use provender_test_support::fixtures::names::{DNS, LINUX, NET};
 use provender_test_support::fixtures::provider_mirror::{
-    assert_verifies, assert_visible, deny_version, remove_project_file, version_list_warnings,
-    with_three_mirrored_versions,
+    assert_verifies, assert_visible, deny_version, expire_requests, remove_project_file, run_prune,
+    version_list_warnings, with_three_mirrored_versions,
 };
 use provender_test_support::serve::MirrorServer;
+use provender_test_support::{ProviderSpec, exit_code};
 use serde_json::{Value, json};
 
 const DENIED: &str = "registry.example.test/acme/net 1.1.0 is denied: deletes buckets\n";
@@ -266,4 +265,21 @@ fn denial_without_a_host_hides_no_other_version_under_the_name_of_a_server() {
         fixture.run(["versions", &format!("{}/acme/net", server.address())]).expect_code(0);
 
     assert!(outcome.stdout.contains("1.0.0"), "{outcome}");
+}
+
+#[test]
+fn root_module_keeps_the_newest_version_that_is_not_denied() {
+    for is_denied_in_mirror in [false, true] {
+        let fixture = with_three_mirrored_versions();
+        deny_version(&fixture, "1.2.0");
+        if is_denied_in_mirror {
+            fixture.mirror([NET, CONFIG]).expect_code(0);
+            remove_project_file(&fixture);
+        }
+        expire_requests(&fixture);
+        fixture.root([("acme/net", "")]);
+
+        run_prune(&fixture, ["--recursive", "--yes"]).expect_code(0);
+        assert_visible(&fixture, &["1.1.0"]);
+    }
 }
