@@ -16,7 +16,7 @@ use idna::uts46::{AsciiDenyList, DnsLength, Hyphens, Uts46};
 use url::Url;
 
 use crate::address::Tool;
-use crate::diagnostic::{Classification, Classify, ErrorKind};
+use crate::diagnostic::ParseError;
 use crate::macros::{compare_by, display_field, serialize_as_string};
 
 /// The host names that stand for the host of a root module's `cloud` or `remote` backend. The
@@ -115,9 +115,9 @@ impl Hostname {
 }
 
 impl FromStr for Hostname {
-    type Err = HostnameError;
+    type Err = ParseError;
 
-    fn from_str(text: &str) -> Result<Self, HostnameError> {
+    fn from_str(text: &str) -> Result<Self, ParseError> {
         let (name, port) = split_port(text);
         let port = match port {
             None => None,
@@ -126,18 +126,18 @@ impl FromStr for Hostname {
 
         check_labels(text, name)?;
         if let Some(label) = name.split('.').find(|label| label.starts_with("xn--")) {
-            return Err(HostnameError::Punycode { text: text.to_owned(), label: label.to_owned() });
+            let error = invalid(text, &format!("has the punycode label `{label}`"));
+            return Err(error.with_hint(unicode_label_hint(label)));
         }
 
-        let mapped =
-            Idn::map(name).ok_or_else(|| HostnameError::InvalidCharacters(text.to_owned()))?;
+        let mapped = Idn::map(name).ok_or_else(|| characters_error(text))?;
         check_labels(text, &mapped.unicode)?;
 
         let port = port.filter(|number| *number != HTTPS_PORT);
         let suffix = port.map_or_else(String::new, |number| format!(":{number}"));
         let comparison = mapped.ascii + &suffix;
         let base_url = Url::parse(&format!("https://{comparison}/"))
-            .map_err(|_| HostnameError::InvalidIpAddress(text.to_owned()))?;
+            .map_err(|_| invalid(text, "ends with a number, but is not an IP address"))?;
 
         Ok(Self {
             base_url: Arc::new(base_url),
@@ -162,23 +162,39 @@ fn parse_port(digits: &str) -> Option<u16> {
     digits.parse().ok()
 }
 
-fn port_error(text: &str, name: &str) -> HostnameError {
+fn invalid(text: &str, problem: &str) -> ParseError {
+    ParseError::new(format!("host name `{text}` {problem}"))
+}
+
+fn port_error(text: &str, name: &str) -> ParseError {
     if matches!(name.to_ascii_lowercase().as_str(), "http" | "https") {
-        return HostnameError::Url(text.to_owned());
+        let error = ParseError::new(format!("`{text}` is a URL, not a host name"));
+        return error.with_hint(url_hint(text));
     }
-    HostnameError::InvalidPort(text.to_owned())
+    invalid(text, "has an invalid port; expected a number up to 65535")
+}
+
+fn characters_error(text: &str) -> ParseError {
+    let error = invalid(text, "has invalid characters");
+    if text.contains('/') {
+        error.hint("give only the host name, without a path")
+    } else if text.contains('@') {
+        error.hint("give only the host name, without a user name")
+    } else {
+        error
+    }
 }
 
 /// Refuses an empty name and empty labels. One trailing dot is allowed and kept
 /// (facts/providers 1.3).
-fn check_labels(text: &str, name: &str) -> Result<(), HostnameError> {
+fn check_labels(text: &str, name: &str) -> Result<(), ParseError> {
     if name.is_empty() {
-        return Err(HostnameError::Empty(text.to_owned()));
+        return Err(invalid(text, "is empty"));
     }
 
     let without_trailing_dot = name.strip_suffix('.').unwrap_or(name);
     if without_trailing_dot.split('.').any(str::is_empty) {
-        return Err(HostnameError::EmptyLabel(text.to_owned()));
+        return Err(invalid(text, "has an empty label"));
     }
     Ok(())
 }
@@ -189,44 +205,8 @@ serialize_as_string!(Hostname);
 
 compare_by!(Hostname, comparison);
 
-/// Why a text is not a host name. Each variant holds the text as given.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum HostnameError {
-    #[error("host name `{0}` is empty")]
-    Empty(String),
-    #[error("host name `{0}` has an empty label")]
-    EmptyLabel(String),
-    #[error("host name `{text}` has the punycode label `{label}`")]
-    Punycode { text: String, label: String },
-    #[error("host name `{0}` has an invalid port; expected a number up to 65535")]
-    InvalidPort(String),
-    #[error("`{0}` is a URL, not a host name")]
-    Url(String),
-    #[error("host name `{0}` ends with a number, but is not an IP address")]
-    InvalidIpAddress(String),
-    #[error("host name `{0}` has invalid characters")]
-    InvalidCharacters(String),
-}
-
-impl Classify for HostnameError {
-    fn classify(&self) -> Classification {
-        match self {
-            Self::Url(text) => ErrorKind::Usage.hints(url_hint(text)),
-            Self::Punycode { label, .. } => ErrorKind::Usage.hints(unicode_label_hint(label)),
-            Self::InvalidCharacters(text) if text.contains('/') => {
-                ErrorKind::Usage.hint("give only the host name, without a path")
-            }
-            Self::InvalidCharacters(text) if text.contains('@') => {
-                ErrorKind::Usage.hint("give only the host name, without a user name")
-            }
-            Self::Empty(_)
-            | Self::EmptyLabel(_)
-            | Self::InvalidPort(_)
-            | Self::InvalidIpAddress(_)
-            | Self::InvalidCharacters(_) => ErrorKind::Usage.into(),
-        }
-    }
-}
+/// Why a text is not a host name.
+pub type HostnameError = ParseError;
 
 /// Suggests the Unicode form of a punycode label, if it decodes.
 fn unicode_label_hint(label: &str) -> Option<String> {
@@ -304,6 +284,7 @@ fn to_unicode_lenient(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::diagnostic::Classify as _;
 
     #[test]
     fn display_form_parses_back_to_the_same_name() {

@@ -10,7 +10,7 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::{Arc, LazyLock};
 
-use crate::diagnostic::{Classification, Classify, ErrorKind};
+use crate::diagnostic::ParseError;
 use crate::macros::{deserialize_from_string, serialize_as_string};
 
 /// An operating system and an architecture, in Go's names. `Display` prints exactly the text that
@@ -67,6 +67,11 @@ impl Platform {
         Self(Arc::new(OsArch { os: os.to_owned(), arch: arch.to_owned() }))
     }
 
+    fn split(text: &str) -> Option<Self> {
+        let (os, arch) = text.split_once('_')?;
+        (is_valid_part(os) && is_valid_part(arch)).then(|| Self::new(os, arch))
+    }
+
     /// The operating system, e.g. `linux`, `darwin` or `windows`.
     pub fn os(&self) -> &str {
         &self.0.os
@@ -86,10 +91,10 @@ impl Platform {
     ///
     /// Fails if it is not `OS_ARCH`, or if the system is `macos`, whose packages are published as
     /// `darwin`.
-    pub fn parse_argument(text: &str) -> Result<Self, PlatformError> {
+    pub fn parse_argument(text: &str) -> Result<Self, ParseError> {
         let platform: Self = text.parse()?;
         let is_known = go_os(platform.os()) == platform.os();
-        if is_known { Ok(platform) } else { Err(PlatformError(text.to_owned())) }
+        if is_known { Ok(platform) } else { Err(invalid(text)) }
     }
 
     /// The platform this program was built for.
@@ -123,18 +128,15 @@ fn go_arch(name: &str) -> &str {
 }
 
 impl FromStr for Platform {
-    type Err = PlatformError;
+    type Err = ParseError;
 
-    fn from_str(text: &str) -> Result<Self, PlatformError> {
+    fn from_str(text: &str) -> Result<Self, ParseError> {
         // Version lists and mirrors repeat the same platforms thousands of times.
         if let Some((_, known)) = COMMON.iter().find(|(name, _)| *name == text) {
             return Ok(known.clone());
         }
 
-        match text.split_once('_') {
-            Some((os, arch)) if is_valid_part(os) && is_valid_part(arch) => Ok(Self::new(os, arch)),
-            _ => Err(PlatformError(text.to_owned())),
-        }
+        Self::split(text).ok_or_else(|| invalid(text))
     }
 }
 
@@ -152,31 +154,25 @@ impl fmt::Display for Platform {
 serialize_as_string!(Platform);
 deserialize_from_string!(Platform);
 
-/// A text that is not of the form `OS_ARCH`.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("`{0}` is not a platform; expected OS_ARCH, e.g. `linux_amd64`")]
-pub struct PlatformError(pub(crate) String);
-
-impl Classify for PlatformError {
-    fn classify(&self) -> Classification {
-        if self.0 == "*" || self.0.eq_ignore_ascii_case("all") {
-            return ErrorKind::Usage.hint(
-                "list each platform that you use; only `provender mirror --platform all` takes every published one",
-            );
-        }
-
-        let guess = self.0.trim().to_ascii_lowercase().replace(['/', '-'], "_");
-        let guess = guess
-            .parse()
-            .map(|platform: Platform| Platform::new(go_os(platform.os()), platform.arch()));
-        let example = guess.unwrap_or_else(|_| Platform::current());
-        ErrorKind::Usage.hint(format!("try `{example}`"))
+/// The error for a text that is not of the form `OS_ARCH`.
+fn invalid(text: &str) -> ParseError {
+    let message = format!("`{text}` is not a platform; expected OS_ARCH, e.g. `linux_amd64`");
+    if text == "*" || text.eq_ignore_ascii_case("all") {
+        return ParseError::new(message).hint(
+            "list each platform that you use; only `provender mirror --platform all` takes every published one",
+        );
     }
+
+    let guess = Platform::split(&text.trim().to_ascii_lowercase().replace(['/', '-'], "_"));
+    let guess = guess.map(|platform| Platform::new(go_os(platform.os()), platform.arch()));
+    let example = guess.unwrap_or_else(Platform::current);
+    ParseError::new(message).hint(format!("try `{example}`"))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::diagnostic::Classify as _;
 
     #[test]
     fn platforms_parse_and_print_the_same() {
@@ -233,6 +229,6 @@ mod tests {
 
     #[test]
     fn hint_shows_the_likely_spelling() {
-        assert_eq!(PlatformError("Linux/AMD64".into()).hints(), ["try `linux_amd64`"]);
+        assert_eq!(invalid("Linux/AMD64").hints(), ["try `linux_amd64`"]);
     }
 }

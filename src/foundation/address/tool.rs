@@ -4,7 +4,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use crate::diagnostic::{Classification, Classify, ErrorKind};
+use crate::diagnostic::ParseError;
 
 /// Terraform or OpenTofu. Comments call the two "the tools".
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
@@ -56,24 +56,11 @@ impl fmt::Display for Tool {
 }
 
 impl FromStr for Tool {
-    type Err = ToolError;
+    type Err = ParseError;
 
-    fn from_str(text: &str) -> Result<Self, ToolError> {
-        Self::ALL
-            .into_iter()
-            .find(|tool| tool.name() == text)
-            .ok_or_else(|| ToolError(text.to_owned()))
-    }
-}
-
-/// A text that names neither Terraform nor OpenTofu.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("`{0}` is neither `terraform` nor `tofu`")]
-pub struct ToolError(pub(crate) String);
-
-impl Classify for ToolError {
-    fn classify(&self) -> Classification {
-        ErrorKind::Usage.into()
+    fn from_str(text: &str) -> Result<Self, ParseError> {
+        let tool = Self::ALL.into_iter().find(|tool| tool.name() == text);
+        tool.ok_or_else(|| ParseError::new(format!("`{text}` is neither `terraform` nor `tofu`")))
     }
 }
 

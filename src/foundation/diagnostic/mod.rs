@@ -2,7 +2,7 @@
 //!
 //! A message says what is wrong. Hints are separate, so that they can be printed after the message
 //! and its causes. An error has a type of its own only if a caller matches on it; that type
-//! implements [`Classify`].
+//! implements [`Classify`]. The parsers of simple values share [`ParseError`].
 //!
 //! `value` has [`Diagnostic`], `classify` has [`ErrorKind`], `hint` has the `hint!` macro, and
 //! `source_text` finds the line of a file that an error shows. `user_path` shortens paths.
@@ -13,6 +13,7 @@
 mod causes;
 mod classify;
 mod hint;
+mod parse_error;
 pub mod shell;
 mod source_text;
 mod suggestion;
@@ -25,6 +26,7 @@ pub use causes::{
 };
 pub use classify::{Classification, Classify, ErrorKind};
 pub use hint::{Hint, Suggestions, hint};
+pub use parse_error::ParseError;
 pub use shell::ShellWords;
 pub use source_text::{Position, Snippet, SourceText};
 pub use suggestion::{LockGoal, LockSuggestion, MirrorAddition, Suggestion, UpgradeTarget};

@@ -7,7 +7,7 @@ use sha2::Sha256;
 use sha2::digest::consts::U32;
 use sha2::digest::{FixedOutput, HashMarker, Output, OutputSizeUser, Update};
 
-use crate::diagnostic::{Classification, Classify, ErrorKind};
+use crate::diagnostic::ParseError;
 use crate::macros::{deserialize_from_string, serialize_as_string};
 
 /// A SHA-256 digest. `Display` prints lower-case hex digits; `FromStr` accepts 64 digits in either
@@ -23,10 +23,14 @@ impl Sha256Digest {
 }
 
 impl FromStr for Sha256Digest {
-    type Err = DigestError;
+    type Err = ParseError;
 
-    fn from_str(text: &str) -> Result<Self, DigestError> {
-        decode(text.as_bytes()).map(Self).ok_or_else(|| DigestError(text.to_owned()))
+    fn from_str(text: &str) -> Result<Self, ParseError> {
+        decode(text.as_bytes()).map(Self).ok_or_else(|| {
+            ParseError::local(format!(
+                "`{text}` is not a SHA-256 digest; expected 64 hexadecimal digits"
+            ))
+        })
     }
 }
 
@@ -58,17 +62,6 @@ impl fmt::Display for Sha256Digest {
 
 serialize_as_string!(Sha256Digest);
 deserialize_from_string!(Sha256Digest);
-
-/// A text that is not 64 hex digits.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("`{0}` is not a SHA-256 digest; expected 64 hexadecimal digits")]
-pub struct DigestError(pub(crate) String);
-
-impl Classify for DigestError {
-    fn classify(&self) -> Classification {
-        ErrorKind::Local.into()
-    }
-}
 
 /// Computes SHA-256 with the fastest code for this processor. Use it through [`sha2::Digest`].
 ///

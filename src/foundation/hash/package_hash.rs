@@ -7,7 +7,7 @@ use std::sync::Arc;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 
-use crate::diagnostic::{Classification, Classify, ErrorKind};
+use crate::diagnostic::ParseError;
 use crate::hash::digest::Sha256Digest;
 use crate::macros::{deserialize_from_string, display_field, serialize_as_string};
 
@@ -82,12 +82,12 @@ impl PackageHash {
 }
 
 impl FromStr for PackageHash {
-    type Err = PackageHashError;
+    type Err = ParseError;
 
-    fn from_str(text: &str) -> Result<Self, PackageHashError> {
+    fn from_str(text: &str) -> Result<Self, ParseError> {
         match text.split_once(':') {
             Some((scheme, _)) if !scheme.is_empty() => Ok(Self(text.into())),
-            _ => Err(PackageHashError(text.to_owned())),
+            _ => Err(invalid(text)),
         }
     }
 }
@@ -97,18 +97,13 @@ display_field!(PackageHash, 0);
 serialize_as_string!(PackageHash);
 deserialize_from_string!(PackageHash);
 
-/// A text that is not of the form `SCHEME:VALUE`.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("`{0}` is not a package hash; expected a scheme and a value, e.g. `h1:…`")]
-pub struct PackageHashError(pub(crate) String);
-
-impl Classify for PackageHashError {
-    fn classify(&self) -> Classification {
-        let digest = self.0.parse::<Sha256Digest>().ok();
-        let hint = digest
-            .map(|digest| format!("write the hash of an archive as `{}`", PackageHash::zh(digest)));
-        ErrorKind::Local.hints(hint)
-    }
+/// The error for a text that is not of the form `SCHEME:VALUE`.
+fn invalid(text: &str) -> ParseError {
+    let message =
+        format!("`{text}` is not a package hash; expected a scheme and a value, e.g. `h1:…`");
+    let zh = text.parse().ok().map(PackageHash::zh);
+    let hint = zh.map(|zh| format!("write the hash of an archive as `{zh}`"));
+    ParseError::local(message).with_hint(hint)
 }
 
 /// The `h1:` hashes of a package's files. The tools omit hidden files when they copy a package to
@@ -140,6 +135,7 @@ impl ModuleHash {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::diagnostic::Classify as _;
 
     #[test]
     fn schemes_are_read_from_the_text() {
@@ -191,6 +187,6 @@ mod tests {
 
         assert_eq!(PackageHash::h1(digest).as_str(), h1);
         assert_eq!(PackageHash::zh(digest).to_string(), format!("zh:{hex}"));
-        assert_eq!(PackageHashError(hex.into()).hints().len(), 1);
+        assert_eq!(invalid(hex).hints().len(), 1);
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::str::FromStr;
 
-use crate::diagnostic::{Classification, Classify, ErrorKind};
+use crate::diagnostic::ParseError;
 use crate::version::constraint::{Constraint, ConstraintOp, Prereleases};
 use crate::version::provider_version::Version;
 use crate::version::scan::{ScanError, VersionParts, scan};
@@ -167,15 +167,9 @@ impl VersionConstraints {
 }
 
 impl FromStr for VersionConstraints {
-    type Err = ConstraintsError;
+    type Err = ParseError;
 
-    fn from_str(text: &str) -> Result<Self, ConstraintsError> {
-        let error = |term: &str, problem| ConstraintsError {
-            text: text.to_owned(),
-            term: term.to_owned(),
-            problem,
-        };
-
+    fn from_str(text: &str) -> Result<Self, ParseError> {
         let trimmed = text.trim();
         if trimmed.is_empty() {
             return Ok(Self::default());
@@ -184,27 +178,23 @@ impl FromStr for VersionConstraints {
         // A trailing comma is allowed, but a leading or double comma is not (facts/providers 11.3).
         let term_list = trimmed.strip_suffix(',').unwrap_or(trimmed);
         if term_list.split(',').nth(MAX_TERMS).is_some() {
-            return Err(error("", TermErrorKind::TooMany));
+            return Err(invalid(text, "it has too many terms"));
         }
 
-        let terms = term_list
-            .split(',')
-            .map(|term| parse_term(term.trim()).map_err(|problem| error(term.trim(), problem)))
-            .collect::<Result<_, _>>()?;
-        Ok(Self { terms })
+        let terms = term_list.split(',').map(|term| parse_term(text, term.trim()));
+        Ok(Self { terms: terms.collect::<Result<_, _>>()? })
     }
 }
 
-/// Parses `[OPERATOR][one space]VERSION`.
-fn parse_term(term: &str) -> Result<Constraint, TermErrorKind> {
+/// Parses `[OPERATOR][one space]VERSION`, which is a `term` of the constraint `text`.
+fn parse_term(text: &str, term: &str) -> Result<Constraint, ParseError> {
     if term.is_empty() {
-        return Err(TermErrorKind::Empty);
+        return Err(invalid(text, "there is no term before a comma"));
     }
 
     let (op, rest) = ConstraintOp::split(term);
     let number = rest.strip_prefix(' ').unwrap_or(rest);
-    let scanned =
-        scan(number).map_err(|problem| TermErrorKind::from_scan_error(term, number, problem))?;
+    let scanned = scan(number).map_err(|problem| term_error(text, term, number, problem))?;
     Ok(build_term(op, &scanned))
 }
 
@@ -239,118 +229,58 @@ impl fmt::Display for VersionConstraints {
     }
 }
 
-/// The invalid term, and what is wrong with it.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("`{text}` is not a version constraint: {}", problem.describe(term))]
-pub struct ConstraintsError {
-    pub(crate) text: String,
-    /// The term, without surrounding whitespace.
-    pub(crate) term: String,
-    pub(crate) problem: TermErrorKind,
+/// Why a text is not a version constraint.
+pub type ConstraintsError = ParseError;
+
+fn invalid(text: &str, problem: &str) -> ParseError {
+    ParseError::new(format!("`{text}` is not a version constraint: {problem}"))
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum TermErrorKind {
-    /// Nothing before the first comma or between two commas.
-    Empty,
-    /// More terms than any real constraint has.
-    TooMany,
-    /// An operator from another tool, with Terraform's equivalent.
-    UnsupportedOperator(&'static str),
-    /// Several terms without commas between them, or alternatives.
-    SeveralTerms,
-    /// `*` or `x` in place of a number.
-    Wildcard,
-    /// Tabs, or more than one space, after the operator.
-    ExtraWhitespace,
-    VPrefix,
-    /// Any other problem with the version number, as a phrase for the message.
-    InvalidNumber(&'static str),
-}
+/// The operators of other tools, with Terraform's equivalents.
+const UNSUPPORTED_OPERATORS: [(&str, &str); 7] =
+    [("==", "="), ("=>", ">="), ("=<", "<="), ("^", "~>"), ("~", "~>"), ("≥", ">="), ("≤", "<=")];
 
-impl TermErrorKind {
-    /// Recognises common mistakes in `term`. `number` is the rest of the term after the operator.
-    fn from_scan_error(term: &str, number: &str, problem: ScanError) -> Self {
-        const UNSUPPORTED_OPERATORS: [(&str, &str); 7] = [
-            ("==", "="),
-            ("=>", ">="),
-            ("=<", "<="),
-            ("^", "~>"),
-            ("~", "~>"),
-            ("≥", ">="),
-            ("≤", "<="),
-        ];
+/// Recognises common mistakes in a `term` of `text`. `number` is the rest of the term after the
+/// operator.
+fn term_error(text: &str, term: &str, number: &str, problem: ScanError) -> ParseError {
+    let error = |description: &str| invalid(text, &format!("`{term}` {description}"));
 
-        // `~>` is valid, although it starts with the unsupported `~`.
-        let unsupported = UNSUPPORTED_OPERATORS.iter().find(|(symbol, _)| term.starts_with(symbol));
-        if let Some((_, replacement)) = unsupported
-            && !term.starts_with("~>")
-        {
-            return Self::UnsupportedOperator(replacement);
-        }
-
-        // The order matters: leading whitespace would also pass for a separator between terms, and
-        // `v1 v2` needs a comma before its prefix is worth a hint.
-        if number.starts_with(char::is_whitespace) {
-            return Self::ExtraWhitespace;
-        }
-        if number.contains(char::is_whitespace) || number.contains('|') {
-            return Self::SeveralTerms;
-        }
-        if problem == ScanError::VPrefix {
-            return Self::VPrefix;
-        }
-
-        let is_wildcard = |part: &str| matches!(part, "*" | "x" | "X");
-        if number.split('.').any(is_wildcard) {
-            return Self::Wildcard;
-        }
-
-        Self::InvalidNumber(problem.description())
+    // `~>` is valid, although it starts with the unsupported `~`.
+    let unsupported = UNSUPPORTED_OPERATORS.iter().find(|(symbol, _)| term.starts_with(symbol));
+    if let Some((_, replacement)) = unsupported
+        && !term.starts_with("~>")
+    {
+        let hint = format!("use `{replacement}` instead");
+        return error("has an operator that Terraform lacks").hint(hint);
     }
 
-    fn describe(self, term: &str) -> String {
-        match self {
-            Self::Empty => "there is no term before a comma".to_owned(),
-            Self::TooMany => "it has too many terms".to_owned(),
-            Self::UnsupportedOperator(_) => {
-                format!("`{term}` has an operator that Terraform lacks")
-            }
-            Self::SeveralTerms => format!("`{term}` is more than one term"),
-            Self::Wildcard => format!("`{term}` has a wildcard instead of a number"),
-            Self::ExtraWhitespace => format!("`{term}` has more than one space after its operator"),
-            Self::VPrefix => format!("`{term}` has a `v` before its number"),
-            Self::InvalidNumber(description) => format!("`{term}` {description}"),
-        }
+    // The order matters: leading whitespace would also pass for a separator between terms, and
+    // `v1 v2` needs a comma before its prefix is worth a hint.
+    if number.starts_with(char::is_whitespace) {
+        return error("has more than one space after its operator");
     }
-}
-
-impl Classify for ConstraintsError {
-    fn classify(&self) -> Classification {
-        match self.problem {
-            TermErrorKind::UnsupportedOperator(replacement) => {
-                ErrorKind::Usage.hint(format!("use `{replacement}` instead"))
-            }
-            TermErrorKind::SeveralTerms if self.term.contains('|') => ErrorKind::Usage
-                .hint("Terraform does not support alternatives; use a range, e.g. `>= 1.0, < 3.0`"),
-            TermErrorKind::SeveralTerms => {
-                ErrorKind::Usage.hint("separate terms with commas, e.g. `>= 1.0, < 2.0`")
-            }
-            TermErrorKind::Wildcard => ErrorKind::Usage.hint(
-                "use `~> 1.2.0` for `1.2.*` and `~> 1.0` for `1.*`, or no constraint for `*`",
-            ),
-            TermErrorKind::VPrefix => ErrorKind::Usage.hint("remove the `v`"),
-            TermErrorKind::Empty
-            | TermErrorKind::TooMany
-            | TermErrorKind::ExtraWhitespace
-            | TermErrorKind::InvalidNumber(_) => ErrorKind::Usage.into(),
-        }
+    if number.contains('|') {
+        return error("is more than one term")
+            .hint("Terraform does not support alternatives; use a range, e.g. `>= 1.0, < 3.0`");
     }
+    if number.contains(char::is_whitespace) {
+        return error("is more than one term")
+            .hint("separate terms with commas, e.g. `>= 1.0, < 2.0`");
+    }
+    if problem == ScanError::VPrefix {
+        return error("has a `v` before its number").hint("remove the `v`");
+    }
+    if number.split('.').any(|part| matches!(part, "*" | "x" | "X")) {
+        return error("has a wildcard instead of a number")
+            .hint("use `~> 1.2.0` for `1.2.*` and `~> 1.0` for `1.*`, or no constraint for `*`");
+    }
+    error(&problem.to_string())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::diagnostic::Classify as _;
     use crate::version::constraints::VersionConstraints;
 
     fn constraints(text: &str) -> VersionConstraints {
@@ -460,28 +390,32 @@ mod tests {
     #[test]
     fn syntax_of_other_tools_is_recognised() {
         let cases = [
-            ("^1.2", TermErrorKind::UnsupportedOperator("~>")),
-            ("~1.2", TermErrorKind::UnsupportedOperator("~>")),
-            ("==1.2", TermErrorKind::UnsupportedOperator("=")),
-            ("=> 1.2", TermErrorKind::UnsupportedOperator(">=")),
-            (">= 1.0 < 2.0", TermErrorKind::SeveralTerms),
-            ("~> 4.2 || >= 6", TermErrorKind::SeveralTerms),
-            ("1.*", TermErrorKind::Wildcard),
-            ("1.x", TermErrorKind::Wildcard),
-            ("~> v1.0", TermErrorKind::VPrefix),
-            (">=  1.0", TermErrorKind::ExtraWhitespace),
-            (", 1.0", TermErrorKind::Empty),
-            ("< 10.0.19045.3803", TermErrorKind::InvalidNumber("has more than three numbers")),
+            ("^1.2", "an operator that Terraform lacks", Some("use `~>` instead")),
+            ("~1.2", "an operator that Terraform lacks", Some("use `~>` instead")),
+            ("==1.2", "an operator that Terraform lacks", Some("use `=` instead")),
+            ("=> 1.2", "an operator that Terraform lacks", Some("use `>=` instead")),
+            (">= 1.0 < 2.0", "is more than one term", Some("separate terms")),
+            ("~> 4.2 || >= 6", "is more than one term", Some("Terraform does not support")),
+            ("1.*", "has a wildcard instead of a number", Some("use `~> 1.2.0`")),
+            ("1.x", "has a wildcard instead of a number", Some("use `~> 1.2.0`")),
+            ("~> v1.0", "has a `v` before its number", Some("remove the `v`")),
+            (">=  1.0", "has more than one space after its operator", None),
+            (", 1.0", "there is no term before a comma", None),
+            ("< 10.0.19045.3803", "has more than three numbers", None),
         ];
 
-        for (text, problem) in cases {
+        for (text, problem, hint_start) in cases {
             let error = text.parse::<VersionConstraints>().unwrap_err();
-            assert_eq!(error.problem, problem, "{text}");
+            assert!(error.to_string().ends_with(problem), "{error}");
+
+            let hint = error.hints().pop().and_then(|hint| hint.plain_text());
+            assert_eq!(hint.is_some(), hint_start.is_some(), "{text}");
+            assert!(hint.unwrap_or_default().starts_with(hint_start.unwrap_or_default()), "{text}");
         }
 
         let too_many = "!= 1.0,".repeat(20_000);
         let error = too_many.parse::<VersionConstraints>().unwrap_err();
-        assert_eq!(error.problem, TermErrorKind::TooMany);
+        assert!(error.to_string().ends_with("it has too many terms"));
     }
 
     #[test]

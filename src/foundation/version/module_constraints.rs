@@ -6,7 +6,7 @@ use std::cmp::Ordering;
 use std::collections::BTreeSet;
 use std::str::FromStr;
 
-use crate::diagnostic::{Classification, Classify, ErrorKind};
+use crate::diagnostic::ParseError;
 use crate::macros::display_field;
 use crate::version::constraint::{ConstraintOp, Prereleases};
 use crate::version::module_version::ModuleVersion;
@@ -155,21 +155,16 @@ impl Term {
 }
 
 impl FromStr for ModuleConstraints {
-    type Err = ModuleConstraintsError;
+    type Err = ParseError;
 
-    fn from_str(text: &str) -> Result<Self, ModuleConstraintsError> {
-        let error = |term: &str| ModuleConstraintsError {
-            text: text.to_owned(),
-            term: term.trim().to_owned(),
-        };
-
+    fn from_str(text: &str) -> Result<Self, ParseError> {
         if let Some(excess) = text.split(',').nth(MAX_TERMS) {
-            return Err(error(excess));
+            return Err(invalid(text, excess));
         }
 
         let terms = text
             .split(',')
-            .map(|term| parse_term(term).ok_or_else(|| error(term)))
+            .map(|term| parse_term(term).ok_or_else(|| invalid(text, term)))
             .collect::<Result<_, _>>()?;
         Ok(Self { text: text.to_owned(), terms })
     }
@@ -184,23 +179,15 @@ fn parse_term(text: &str) -> Option<Term> {
 
 display_field!(ModuleConstraints, text);
 
-/// The `version` of a module call has a term that cannot be parsed.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("`{text}` is not a module version constraint: invalid term `{term}`")]
-pub struct ModuleConstraintsError {
-    pub(crate) text: String,
-    /// The invalid term, without surrounding whitespace.
-    pub(crate) term: String,
-}
-
-impl Classify for ModuleConstraintsError {
-    fn classify(&self) -> Classification {
-        ErrorKind::Usage.hint(if self.text.trim().is_empty() {
-            "remove the `version` argument to allow any version"
-        } else {
-            "write terms as `[OPERATOR] VERSION`, separated by commas, e.g. `>= 1.0, < 2.0`"
-        })
-    }
+/// The error for the constraint `text`, whose `term` cannot be parsed.
+fn invalid(text: &str, term: &str) -> ParseError {
+    let term = term.trim();
+    let message = format!("`{text}` is not a module version constraint: invalid term `{term}`");
+    ParseError::new(message).hint(if text.trim().is_empty() {
+        "remove the `version` argument to allow any version"
+    } else {
+        "write terms as `[OPERATOR] VERSION`, separated by commas, e.g. `>= 1.0, < 2.0`"
+    })
 }
 
 #[cfg(test)]

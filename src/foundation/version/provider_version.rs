@@ -6,7 +6,7 @@ use std::str::FromStr;
 
 use semver::{BuildMetadata, Prerelease};
 
-use crate::diagnostic::{Classification, Classify, ErrorKind};
+use crate::diagnostic::ParseError;
 use crate::macros::{deserialize_from_string, serialize_as_string};
 use crate::version::scan;
 use crate::version::scan::{ScanError, compare_prereleases};
@@ -109,11 +109,10 @@ impl Ord for Version {
 }
 
 impl FromStr for Version {
-    type Err = VersionError;
+    type Err = ParseError;
 
-    fn from_str(text: &str) -> Result<Self, VersionError> {
-        let scanned =
-            scan::scan(text).map_err(|problem| VersionError { text: text.to_owned(), problem })?;
+    fn from_str(text: &str) -> Result<Self, ParseError> {
+        let scanned = scan::scan(text).map_err(|problem| invalid(text, problem))?;
         let numbers = [0, 1, 2].map(|index| scanned.number(index).unwrap_or(0));
         Ok(Self::from_parts(numbers, scanned.pre, scanned.meta))
     }
@@ -139,36 +138,22 @@ pub(super) fn write_suffix(f: &mut fmt::Formatter<'_>, pre: &str, meta: &str) ->
     Ok(())
 }
 
-/// A text that is not a provider version, with the reason.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("`{text}` is not a version: it {}", problem.description())]
-pub struct VersionError {
-    text: String,
-    problem: ScanError,
-}
-
-impl Classify for VersionError {
-    fn classify(&self) -> Classification {
-        match self.problem {
-            ScanError::VPrefix => {
-                ErrorKind::Usage.hint(format!("remove the `v`: `{}`", &self.text[1..]))
-            }
-            ScanError::NotANumber if self.text.starts_with(['=', '~', '>', '<', '!']) => {
-                ErrorKind::Usage.hint("use an exact version without an operator")
-            }
-            ScanError::Empty
-            | ScanError::NotANumber
-            | ScanError::TooLarge
-            | ScanError::TooManyNumbers
-            | ScanError::InvalidSuffix
-            | ScanError::InvalidIdentifier => ErrorKind::Usage.into(),
-        }
+/// The error for a text that is not a provider version.
+fn invalid(text: &str, problem: ScanError) -> ParseError {
+    let error = ParseError::new(format!("`{text}` is not a version: it {problem}"));
+    if problem == ScanError::VPrefix {
+        error.hint(format!("remove the `v`: `{}`", &text[1..]))
+    } else if problem == ScanError::NotANumber && text.starts_with(['=', '~', '>', '<', '!']) {
+        error.hint("use an exact version without an operator")
+    } else {
+        error
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::diagnostic::Classify as _;
 
     fn version(text: &str) -> Version {
         text.parse().unwrap()

@@ -27,36 +27,27 @@ impl VersionParts {
     }
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+/// Why a text is not a version number. Completes a sentence that starts with "`TEXT`" or "it".
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub(super) enum ScanError {
+    #[error("is empty")]
     Empty,
+    #[error("begins with a `v`")]
     VPrefix,
+    #[error("has a part that is not a number")]
     NotANumber,
+    #[error("has a number that does not fit into 64 bits")]
     TooLarge,
+    #[error("has more than three numbers")]
     TooManyNumbers,
-    /// Invalid characters in the prerelease or build metadata, or an empty prerelease before a `+`.
+    /// Also an empty prerelease before a `+`.
+    #[error(
+        "has a prerelease or build part with characters other than letters, digits, `.` and `-`"
+    )]
     InvalidSuffix,
-    /// An empty identifier, as in `-a..b`, or a leading zero in a prerelease, as in `-01`.
+    /// As in `-a..b` or `-01`.
+    #[error("has an empty identifier after `-` or `+`, or a prerelease number with a leading zero")]
     InvalidIdentifier,
-}
-
-impl ScanError {
-    /// The predicate for messages, which follows "`TEXT`" or "it".
-    pub(super) fn description(self) -> &'static str {
-        match self {
-            Self::Empty => "is empty",
-            Self::VPrefix => "begins with a `v`",
-            Self::NotANumber => "has a part that is not a number",
-            Self::TooLarge => "has a number that does not fit into 64 bits",
-            Self::TooManyNumbers => "has more than three numbers",
-            Self::InvalidSuffix => {
-                "has a prerelease or build part with characters other than letters, digits, `.` and `-`"
-            }
-            Self::InvalidIdentifier => {
-                "has an empty identifier after `-` or `+`, or a prerelease number with a leading zero"
-            }
-        }
-    }
 }
 
 /// Reads a version number. `text` must not contain anything else.

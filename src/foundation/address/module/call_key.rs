@@ -15,6 +15,7 @@ use std::str::FromStr;
 
 use unicode_normalization::UnicodeNormalization;
 
+use crate::diagnostic::ParseError;
 use crate::macros::display_field;
 
 /// The tools' module manifest, which is in the same directory as the packages.
@@ -34,19 +35,6 @@ const FORBIDDEN_CHARS: [char; 9] = ['/', '\\', ':', '*', '?', '"', '<', '>', '|'
 /// no path separators, so it is always the name of a single directory.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct CallKey(String);
-
-/// Why the names of nested module calls cannot form a directory in `.terraform/modules`.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum CallKeyError {
-    #[error("`{}` is not a valid name of a module call", .0.escape_debug())]
-    InvalidName(String),
-    #[error(
-        "the name of the module call has more than {MAX_LEN} bytes, with those of the calls above it"
-    )]
-    TooLong,
-    #[error("its directory would be `{0}`, the name of the tools' module manifest")]
-    ManifestName(String),
-}
 
 impl CallKey {
     /// The key of the root module, which is empty.
@@ -77,7 +65,7 @@ impl CallKey {
 
     /// The key of a call made by this module. `name` is the name of the call, or `test.FILE.RUN`
     /// for a call in a test.
-    pub fn call(&self, name: &str) -> Result<Self, CallKeyError> {
+    pub fn call(&self, name: &str) -> Result<Self, ParseError> {
         if self.is_empty() {
             return name.parse();
         }
@@ -124,11 +112,13 @@ pub(crate) fn identifier_length(text: &str) -> usize {
 }
 
 impl FromStr for CallKey {
-    type Err = CallKeyError;
+    type Err = ParseError;
 
-    fn from_str(text: &str) -> Result<Self, CallKeyError> {
+    fn from_str(text: &str) -> Result<Self, ParseError> {
         if text.len() > MAX_LEN {
-            return Err(CallKeyError::TooLong);
+            return Err(ParseError::new(format!(
+                "the name of the module call has more than {MAX_LEN} bytes, with those of the calls above it"
+            )));
         }
 
         // Only the first and the last name have to be identifiers. In the key of a test's module,
@@ -137,12 +127,15 @@ impl FromStr for CallKey {
         let names: Vec<&str> = text.split('.').collect();
         let ends = names.iter().take(1).chain(names.last());
         if text.contains(is_forbidden) || names.contains(&"") || !ends.copied().all(is_identifier) {
-            return Err(CallKeyError::InvalidName(text.to_owned()));
+            let name = text.escape_debug();
+            return Err(ParseError::new(format!("`{name}` is not a valid name of a module call")));
         }
 
         // A call `json` in a module `modules` has this key. File systems may ignore its case.
         if fold_case(text) == MANIFEST_FILE_NAME {
-            return Err(CallKeyError::ManifestName(text.to_owned()));
+            return Err(ParseError::new(format!(
+                "its directory would be `{text}`, the name of the tools' module manifest"
+            )));
         }
 
         Ok(Self(text.to_owned()))
@@ -203,17 +196,16 @@ mod tests {
     #[test]
     fn long_keys_are_refused() {
         let call = |length| CallKey::root().call(&"a".repeat(length));
-        assert_eq!(call(MAX_LEN + 1), Err(CallKeyError::TooLong));
-        assert_eq!(call(MAX_LEN).unwrap().call("b"), Err(CallKeyError::TooLong));
+        for refused in [call(MAX_LEN + 1), call(MAX_LEN).unwrap().call("b")] {
+            assert!(refused.unwrap_err().to_string().contains("more than 4096 bytes"));
+        }
     }
 
     #[test]
     fn key_cannot_be_the_manifest_file_name() {
         let modules: CallKey = "modules".parse().unwrap();
-        assert_eq!(
-            modules.call("json"),
-            Err(CallKeyError::ManifestName("modules.json".to_owned()))
-        );
+        let message = modules.call("json").unwrap_err().to_string();
+        assert!(message.starts_with("its directory would be `modules.json`"), "{message}");
 
         // File systems that ignore case treat these as the same name.
         for text in ["Modules.JSON", "module\u{17f}.json"] {

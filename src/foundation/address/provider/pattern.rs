@@ -3,11 +3,11 @@
 
 use std::fmt;
 
-use crate::address::hostname::{Hostname, HostnameError};
+use crate::address::hostname::Hostname;
 use crate::address::provider::addr::ProviderAddr;
 use crate::address::provider::{normalize_namespace, normalize_type};
 use crate::address::tool::Tool;
-use crate::diagnostic::{Classification, Classify, ErrorKind};
+use crate::diagnostic::ParseError;
 
 pub(crate) const WILDCARD: &str = "*";
 
@@ -25,28 +25,31 @@ impl ProviderPattern {
     ///
     /// Fails if there are not two or three parts, a part is neither a valid name nor `*`, or a name
     /// follows a `*`.
-    pub fn parse(text: &str, tool: Tool) -> Result<Self, ProviderPatternError> {
+    pub fn parse(text: &str, tool: Tool) -> Result<Self, ParseError> {
         let parts: Vec<&str> = text.split('/').collect();
         let (host, namespace, ty) = match parts[..] {
             [namespace, ty] => (tool.default_host(), namespace, ty),
             [host, namespace, ty] => (host, namespace, ty),
-            _ => return Err(ProviderPatternError::Malformed(text.to_owned())),
+            _ => {
+                return Err(ParseError::new(format!(
+                    "`{text}` is not a provider pattern; expected `[HOST/]NAMESPACE/TYPE`"
+                )));
+            }
         };
 
-        let host = parse_part(host, str::parse).map_err(|reason| {
-            ProviderPatternError::InvalidHost { text: text.to_owned(), reason }
+        let error = |problem: &str| ParseError::new(format!("provider pattern `{text}` {problem}"));
+        let host = parse_part(host, str::parse::<Hostname>).map_err(|reason| {
+            error(&format!("does not begin with a host name or `*`: {reason}"))
         })?;
-        let invalid = |part: &str| ProviderPatternError::InvalidName {
-            text: text.to_owned(),
-            part: part.to_owned(),
-        };
+        let invalid =
+            |part: &str| error(&format!("has `{part}`, which is neither `*` nor a valid name"));
         let namespace = parse_part(namespace, |part| {
             normalize_namespace(part, tool).ok_or_else(|| invalid(part))
         })?;
         let ty = parse_part(ty, |part| normalize_type(part).ok_or_else(|| invalid(part)))?;
 
         if (host.is_none() && namespace.is_some()) || (namespace.is_none() && ty.is_some()) {
-            return Err(ProviderPatternError::NameAfterWildcard(text.to_owned()));
+            return Err(error("has a name after a `*`"));
         }
         Ok(Self { host, namespace, ty })
     }
@@ -87,24 +90,8 @@ impl fmt::Display for ProviderPattern {
     }
 }
 
-/// Why a text is not a provider pattern. Each variant holds the text as given.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum ProviderPatternError {
-    #[error("`{0}` is not a provider pattern; expected `[HOST/]NAMESPACE/TYPE`")]
-    Malformed(String),
-    #[error("provider pattern `{text}` does not begin with a host name or `*`: {reason}")]
-    InvalidHost { text: String, reason: HostnameError },
-    #[error("provider pattern `{text}` has `{part}`, which is neither `*` nor a valid name")]
-    InvalidName { text: String, part: String },
-    #[error("provider pattern `{0}` has a name after a `*`")]
-    NameAfterWildcard(String),
-}
-
-impl Classify for ProviderPatternError {
-    fn classify(&self) -> Classification {
-        ErrorKind::Usage.into()
-    }
-}
+/// Why a text is not a provider pattern.
+pub type ProviderPatternError = ParseError;
 
 #[cfg(test)]
 mod tests {
@@ -141,17 +128,16 @@ mod tests {
 
     #[test]
     fn invalid_patterns_are_refused_with_the_right_error() {
-        use ProviderPatternError::{InvalidHost, InvalidName, Malformed, NameAfterWildcard};
-        for text in ["", "*", "demo", "a/b/c/d"] {
-            assert_eq!(pattern(text), Err(Malformed(text.to_owned())));
+        for (texts, expected) in [
+            (&["", "*", "demo", "a/b/c/d"][..], "is not a provider pattern"),
+            (&["*/demo", "*/acme/*", "*/*/demo", "example.com/*/demo"], "has a name after a `*`"),
+            (&["acme//demo", " acme/demo", "acme/de*"], "is neither `*` nor a valid name"),
+            (&["xn--80akhbyknj4f.com/*/*"], "does not begin with a host name"),
+        ] {
+            for text in texts {
+                let message = pattern(text).unwrap_err().to_string();
+                assert!(message.contains(expected), "{message}");
+            }
         }
-        for text in ["*/demo", "*/acme/*", "*/*/demo", "example.com/*/demo"] {
-            assert_eq!(pattern(text), Err(NameAfterWildcard(text.to_owned())));
-        }
-
-        assert!(matches!(pattern("acme//demo"), Err(InvalidName { .. } | InvalidHost { .. })));
-        assert!(matches!(pattern(" acme/demo"), Err(InvalidName { .. })));
-        assert!(matches!(pattern("acme/de*"), Err(InvalidName { .. })));
-        assert!(matches!(pattern("xn--80akhbyknj4f.com/*/*"), Err(InvalidHost { .. })));
     }
 }
