@@ -55,7 +55,7 @@ impl<'a> PackageLayout<'a> {
     /// Computes the layout without reading any content.
     pub(crate) fn from_archive(archive: &'a ZipReader, ty: &str) -> Result<Self, ArchiveError> {
         if archive.entries().is_empty() {
-            return Err(ArchiveError::Empty);
+            return Err(ArchiveError::Refused("the archive is empty".to_owned()));
         }
 
         let mut items =
@@ -63,12 +63,16 @@ impl<'a> PackageLayout<'a> {
         let files = mark_replaced(&mut items);
         let directories = collect_directories(&items, files.len())?;
         if let Some(path) = files.intersection(&directories).min() {
-            return Err(ArchiveError::Collision { path: display_name(path) });
+            let path = display_name(path);
+            let message = format!("the archive has `{path}` both as a file and as a directory");
+            return Err(ArchiveError::Refused(message));
         }
 
         let has_similar_names = has_similar_names(files.iter().chain(&directories).copied());
-        let executable = mark_plugin(&mut items, ty)
-            .ok_or_else(|| ArchiveError::NoExecutable { ty: ty.to_owned() })?;
+        let Some(executable) = mark_plugin(&mut items, ty) else {
+            let message = format!("the archive has no executable named `terraform-provider-{ty}`");
+            return Err(ArchiveError::Refused(message));
+        };
         Ok(Self { items, executable, has_similar_names })
     }
 

@@ -15,7 +15,7 @@ use crate::archive::display_name;
 use crate::archive::module::ModuleArchiveError;
 use crate::archive::module::format::ModuleFormat;
 use crate::archive::module::writer::ModuleWriter;
-use crate::fs::open_file;
+use crate::fs::{DiskError, open_file};
 
 /// The memory limit for an xz stream in KiB. Its highest level needs 65 MiB.
 const XZ_MEMORY_LIMIT_KIB: u32 = 128 << 10;
@@ -31,9 +31,7 @@ pub(super) fn unpack(
     format: ModuleFormat,
     writer: &mut ModuleWriter<'_>,
 ) -> Result<(), ModuleArchiveError> {
-    let file = open_file(path)
-        .map_err(|source| ModuleArchiveError::Read { path: path.to_owned(), source })?;
-    let file = BufReader::new(file);
+    let file = BufReader::new(open_file(path).map_err(DiskError::wrap("read", path))?);
     let stream: Box<dyn Read> = match format {
         ModuleFormat::TarBz2 => Box::new(MultiBzDecoder::new(file)),
         ModuleFormat::TarXz => Box::new(XzReader::new_mem_limit(file, true, XZ_MEMORY_LIMIT_KIB)),
@@ -140,7 +138,8 @@ impl TarUnpacker<'_, '_> {
         if is_file || kind.is_symlink() || kind.is_hard_link() {
             return self.writer.write_file(&name, mode, &mut entry, corrupt);
         }
-        Err(ModuleArchiveError::UnsupportedEntryType { entry: display_name(&name) })
+        let message = format!("entry `{}` is not a file, directory or link", display_name(&name));
+        Err(ModuleArchiveError::Refused(message))
     }
 
     fn read_long_name<R: Read>(

@@ -9,7 +9,9 @@ use crate::address::contains_git_dir;
 use crate::archive::display_name;
 use crate::archive::module::ModuleArchiveError;
 use crate::archive::module::files::{GIT_DIR_NAME, ModuleLimits};
-use crate::fs::{ConfinedPath, SafePath, UnsafePathReason, create_new_file, set_permission_bits};
+use crate::fs::{
+    ConfinedPath, DiskError, SafePath, UnsafePathReason, create_new_file, set_permission_bits,
+};
 
 /// Writes files and directories, and counts them against the limits.
 pub struct ModuleWriter<'d> {
@@ -29,7 +31,7 @@ impl<'d> ModuleWriter<'d> {
     ///
     /// Fails if `dest` or one of its parents below the root is a symlink.
     pub fn new(dest: &'d ConfinedPath, limits: ModuleLimits) -> Result<Self, ModuleArchiveError> {
-        let dest = dest.checked().map_err(|error| write_error(&error.path)(error.source))?;
+        let dest = dest.checked().map_err(|error| DiskError { action: "write", ..error })?;
         Ok(Self { dest, limits, entries: 0, bytes: 0, files: Vec::new(), has_git_files: false })
     }
 
@@ -44,7 +46,8 @@ impl<'d> ModuleWriter<'d> {
         self.entries += 1;
         if self.entries > self.limits.entries {
             let limit = self.limits.entries;
-            return Err(ModuleArchiveError::TooManyEntries { limit });
+            let message = format!("the package has more than {limit} files and directories");
+            return Err(ModuleArchiveError::Refused(message));
         }
         Ok(())
     }
@@ -68,7 +71,7 @@ impl<'d> ModuleWriter<'d> {
                         missing.push(parent);
                         continue;
                     }
-                    _ => return Err(create_error(name, path)(error)),
+                    _ => return Err(create_error(name, path, error)),
                 },
             }
             missing.pop();
@@ -99,7 +102,7 @@ impl<'d> ModuleWriter<'d> {
                 Err(error) => return Err(read_error(error)),
             };
             self.add_bytes(count as u64)?;
-            file.write_all(&buffer[..count]).map_err(write_error(&path))?;
+            file.write_all(&buffer[..count]).map_err(DiskError::wrap("write", &path))?;
         }
 
         Ok(())
@@ -122,11 +125,11 @@ impl<'d> ModuleWriter<'d> {
 
         self.create_dir_all(name, path.parent().unwrap_or(self.dest))?;
         if path.symlink_metadata().is_ok_and(|metadata| metadata.is_file()) {
-            fs::remove_file(&path).map_err(write_error(&path))?;
+            fs::remove_file(&path).map_err(DiskError::wrap("write", &path))?;
         }
 
-        let file = create_new_file(&path, false);
-        let file = file.map_err(create_error(name, &path))?;
+        let file =
+            create_new_file(&path, false).map_err(|error| create_error(name, &path, error))?;
         self.files.push((path.clone(), mode));
         Ok(Some((path, file)))
     }
@@ -145,10 +148,10 @@ impl<'d> ModuleWriter<'d> {
 
     /// Ends the package, after its last entry.
     ///
-    /// Fails with [`ModuleArchiveError::Empty`] if no file was created.
+    /// Fails if no file was created.
     pub fn finish(self) -> Result<(), ModuleArchiveError> {
         if self.files.is_empty() {
-            return Err(ModuleArchiveError::Empty);
+            return Err(ModuleArchiveError::Refused("the package has no files".to_owned()));
         }
         for (path, mode) in self.files {
             set_permission_bits(&path, mode);
@@ -173,30 +176,21 @@ impl<'d> ModuleWriter<'d> {
     }
 }
 
-pub(super) fn invalid_name(name: &[u8], problem: impl Display) -> ModuleArchiveError {
-    ModuleArchiveError::InvalidName { entry: display_name(name), problem: problem.to_string() }
+fn invalid_name(name: &[u8], problem: impl Display) -> ModuleArchiveError {
+    ModuleArchiveError::Refused(format!("the name of entry `{}` {problem}", display_name(name)))
 }
 
 /// Converts an error from creating the entry `name`. Only this process writes to the directory, so
 /// a conflicting file is a fault of the archive.
-fn create_error(name: &[u8], path: &Path) -> impl FnOnce(io::Error) -> ModuleArchiveError {
+fn create_error(name: &[u8], path: &Path, source: io::Error) -> ModuleArchiveError {
     use io::ErrorKind::{AlreadyExists, InvalidFilename, IsADirectory, NotADirectory};
 
-    let name = name.to_owned();
-    let path = path.to_owned();
-    move |source| {
-        let kind = source.kind();
-        if matches!(kind, AlreadyExists | IsADirectory | NotADirectory) {
-            invalid_name(&name, "needs a directory where another entry is a file")
-        } else if kind == InvalidFilename {
-            invalid_name(&name, "is longer than this file system allows")
-        } else {
-            ModuleArchiveError::Write { path, source }
-        }
+    let kind = source.kind();
+    if matches!(kind, AlreadyExists | IsADirectory | NotADirectory) {
+        invalid_name(name, "needs a directory where another entry is a file")
+    } else if kind == InvalidFilename {
+        invalid_name(name, "is longer than this file system allows")
+    } else {
+        DiskError::wrap("write", path)(source).into()
     }
-}
-
-fn write_error(path: &Path) -> impl FnOnce(io::Error) -> ModuleArchiveError {
-    let path = path.to_owned();
-    move |source| ModuleArchiveError::Write { path, source }
 }
