@@ -57,16 +57,14 @@ pub enum ArchiveError {
     /// The tools could unpack other files from the archive than we do (promise 3).
     #[error("the archive is not a valid zip file")]
     AmbiguousZip(#[from] ZipAmbiguity),
-    /// The archive exceeds a limit, uses a rare feature, or is no provider's package. Holds the message.
+    /// The message for any other fault, such as a size limit or an encrypted entry.
     #[error("{0}")]
     Refused(String),
     /// The number of entries, including their parent directories, exceeds the limit.
     #[error("the archive has more than {limit} files and directories")]
     TooManyEntries { limit: u64 },
-
     #[error("the content of entry `{entry}` is damaged")]
     CorruptEntry { entry: String, source: io::Error },
-
     #[error("the name of entry `{entry}` {problem}")]
     UnsafeName { entry: String, problem: UnsafePathReason },
 }
