@@ -1,7 +1,7 @@
 //! The code that differs between operating systems: permissions, disks and system calls.
 //!
 //! `unix` and `windows` have the same functions. This module exports those of the one that is
-//! compiled.
+//! compiled, and has the fallbacks for the calls that only Linux or macOS has.
 
 pub(super) mod permissions;
 #[cfg(unix)]
@@ -9,8 +9,9 @@ mod unix;
 #[cfg(windows)]
 mod windows;
 
+use std::fs::File;
 use std::io::{self, Read};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use crate::fs::atomic::move_into_place::sync_file;
 use crate::fs::atomic::temp::TempFile;
@@ -114,4 +115,47 @@ fn is_current(program: &Path, link: &Path) -> bool {
 #[cfg(not(unix))]
 fn replace(program: &Path, link: &Path) -> io::Result<()> {
     std::fs::copy(program, link).map(drop)
+}
+
+/// Whether the owner of an open file can run it. Never on Windows, which has no modes.
+pub(crate) fn is_owner_executable(file: &File) -> bool {
+    cfg!(unix) && file.metadata().is_ok_and(|metadata| identity(&metadata).mode & 0o100 != 0)
+}
+
+/// The canonical form of an absolute path that exists and has no symlinks; otherwise `None`. Asks
+/// the kernel once, whereas `realpath` asks for each component.
+pub(crate) fn canonicalize_without_links(path: &Path) -> Option<PathBuf> {
+    open_without_links(path, Access::None).map(|_| crate::fs::normalize_path(path))
+}
+
+/// Always `false`: this system cannot swap two directory entries atomically.
+#[cfg(not(any(target_os = "linux", target_os = "macos")))]
+#[expect(clippy::unnecessary_wraps, reason = "it can fail on other systems")]
+pub(crate) fn swap(_one: &Path, _other: &Path) -> io::Result<bool> {
+    Ok(false)
+}
+
+/// Always `false`: this system has no safe call that clones a file.
+#[cfg(not(any(target_os = "linux", target_os = "macos")))]
+#[expect(clippy::unnecessary_wraps, reason = "it can fail on other systems")]
+pub(crate) fn reflink(_from: &Path, _to: &Path) -> io::Result<bool> {
+    Ok(false)
+}
+
+/// Always `false`: only Linux can share blocks between two open files.
+#[cfg(not(target_os = "linux"))]
+pub(crate) fn share_blocks(_from: &File, _to: &File) -> bool {
+    false
+}
+
+/// Always `None`: only Linux can read from the page cache without waiting for the disk.
+#[cfg(not(target_os = "linux"))]
+pub fn read_cached(_: &File, _buffer: &mut [u8], _offset: u64) -> Option<usize> {
+    None
+}
+
+/// Always `None`: only Linux can check a whole path for symlinks in one call.
+#[cfg(not(target_os = "linux"))]
+pub(crate) fn open_without_links(_path: &Path, _access: Access) -> Option<File> {
+    None
 }

@@ -13,7 +13,8 @@ use crate::fs::system;
 ///
 /// Fails if the file is missing or inaccessible.
 pub fn is_executable(path: &Path) -> Result<bool, DiskError> {
-    system::is_executable(path).map_err(DiskError::wrap("access", path))
+    let metadata = path.metadata().map_err(DiskError::wrap("access", path))?;
+    Ok(!cfg!(unix) || system::identity(&metadata).mode & 0o111 != 0)
 }
 
 /// Makes the file at `path` executable for everyone who can read it.

@@ -11,7 +11,7 @@ use std::os::unix::fs::{
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use crate::fs::system::{Access, FileIdentity, ReadableBy};
+use crate::fs::system::{FileIdentity, ReadableBy, canonicalize_without_links};
 
 /// Sets the permissions of an existing file, without the special bits.
 pub(crate) fn change_mode(path: &Path, mode: u32) -> io::Result<()> {
@@ -152,13 +152,6 @@ pub(crate) fn swap(one: &Path, other: &Path) -> io::Result<bool> {
     }
 }
 
-/// Always `false`: this system cannot swap two directory entries atomically.
-#[cfg(not(any(target_os = "linux", target_os = "macos")))]
-#[expect(clippy::unnecessary_wraps, reason = "it can fail on other systems")]
-pub(crate) fn swap(_one: &Path, _other: &Path) -> io::Result<bool> {
-    Ok(false)
-}
-
 /// The inode, the mode and the time of the last change.
 pub(crate) fn identity(metadata: &Metadata) -> FileIdentity {
     let seconds = metadata.ctime().saturating_mul(1_000_000_000);
@@ -208,23 +201,11 @@ pub fn read_cached(file: &File, buffer: &mut [u8], offset: u64) -> Option<usize>
     read.ok().filter(|len| *len > 0)
 }
 
-/// Always `None`: only Linux can read from the page cache without waiting for the disk.
-#[cfg(not(target_os = "linux"))]
-pub fn read_cached(_: &File, _buffer: &mut [u8], _offset: u64) -> Option<usize> {
-    None
-}
-
 /// Makes the empty file `to` share the blocks of `from`; `false` if the system or file system does
 /// not support it.
 #[cfg(target_os = "linux")]
 pub(crate) fn share_blocks(from: &File, to: &File) -> bool {
     rustix::fs::ioctl_ficlone(to, from).is_ok()
-}
-
-/// Always `false`: only Linux can share blocks between two open files.
-#[cfg(not(target_os = "linux"))]
-pub(crate) fn share_blocks(_from: &File, _to: &File) -> bool {
-    false
 }
 
 /// Creates the file `to` with the mode of `from` and shared blocks. If the system or file system
@@ -252,20 +233,9 @@ pub(crate) fn reflink(from: &Path, to: &Path) -> io::Result<bool> {
     Ok(fclonefileat(&source, CWD, to, CloneFlags::empty()).is_ok())
 }
 
-/// Always `false`: this system has no safe call that clones a file.
-#[cfg(not(any(target_os = "linux", target_os = "macos")))]
-#[expect(clippy::unnecessary_wraps, reason = "it can fail on other systems")]
-pub(crate) fn reflink(_from: &Path, _to: &Path) -> io::Result<bool> {
-    Ok(false)
-}
-
 /// Creates a link to a directory.
 pub(crate) fn symlink_dir(target: &Path, link: &Path) -> io::Result<()> {
     symlink(target, link)
-}
-
-pub(crate) fn is_executable(path: &Path) -> io::Result<bool> {
-    Ok(path.metadata()?.permissions().mode() & 0o111 != 0)
 }
 
 /// Makes a file executable for everyone who can read it.
@@ -316,40 +286,23 @@ pub fn canonicalize(path: impl AsRef<Path>) -> io::Result<PathBuf> {
     canonicalize_without_links(path).map_or_else(|| path.canonicalize(), Ok)
 }
 
-/// The canonical form of an absolute path that exists and has no symlinks; otherwise `None`. Asks
-/// the kernel once, whereas `realpath` asks for each component.
-pub(crate) fn canonicalize_without_links(path: &Path) -> Option<PathBuf> {
-    open_without_links(path, Access::None).map(|_| crate::fs::normalize_path(path))
-}
-
 /// Opens an absolute path that has no symlinks, and does not wait for the writer of a pipe.
 #[cfg(target_os = "linux")]
-pub(crate) fn open_without_links(path: &Path, access: Access) -> Option<File> {
+pub(crate) fn open_without_links(path: &Path, access: super::Access) -> Option<File> {
     use rustix::fs::{CWD, Mode, OFlags, ResolveFlags, openat2};
 
     let flags = match access {
-        Access::None => OFlags::PATH,
-        Access::Read => OFlags::RDONLY | OFlags::NONBLOCK | OFlags::NOCTTY,
+        super::Access::None => OFlags::PATH,
+        super::Access::Read => OFlags::RDONLY | OFlags::NONBLOCK | OFlags::NOCTTY,
     };
     let open =
         || openat2(CWD, path, flags | OFlags::CLOEXEC, Mode::empty(), ResolveFlags::NO_SYMLINKS);
     Some(path.is_absolute().then(open)?.ok()?.into())
 }
 
-/// Always `None`: only Linux can check a whole path for symlinks in one call.
-#[cfg(not(target_os = "linux"))]
-pub(crate) fn open_without_links(_path: &Path, _access: Access) -> Option<File> {
-    None
-}
-
 /// Makes new directories inaccessible to others.
 pub(crate) fn set_owner_only(builder: &mut DirBuilder) {
     builder.mode(0o700);
-}
-
-/// Whether the owner of an open file can run it.
-pub(crate) fn is_owner_executable(file: &File) -> bool {
-    file.metadata().is_ok_and(|metadata| metadata.mode() & 0o100 != 0)
 }
 
 /// Reads at `offset`. The position of the file is undefined afterwards.
@@ -428,7 +381,7 @@ mod tests {
         std::fs::create_dir(&one).unwrap();
         std::fs::write(&other, "file").unwrap();
 
-        if swap(&one, &other).unwrap() {
+        if crate::fs::system::swap(&one, &other).unwrap() {
             assert!(one.is_file() && other.is_dir());
         }
     }

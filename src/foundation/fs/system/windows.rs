@@ -18,7 +18,7 @@ use std::io;
 use std::os::windows::fs::{FileExt, MetadataExt, OpenOptionsExt, symlink_file};
 use std::path::{Component, Path, PathBuf, Prefix};
 
-use crate::fs::system::{Access, FileIdentity, ReadableBy};
+use crate::fs::system::{FileIdentity, ReadableBy};
 
 const FILE_SHARE_READ: u32 = 1;
 const FILE_SHARE_DELETE: u32 = 4;
@@ -42,10 +42,6 @@ pub(crate) fn change_mode(_path: &Path, _mode: u32) -> io::Result<()> {
 
 pub(crate) fn set_modified(path: &Path, time: std::time::SystemTime) -> io::Result<()> {
     File::options().write(true).open(path)?.set_modified(time)
-}
-
-pub(crate) fn open_without_links(_path: &Path, _access: Access) -> Option<File> {
-    None
 }
 
 pub(crate) fn set_private_dir_mode(_builder: &mut tempfile::Builder<'_, '_>) {}
@@ -75,14 +71,6 @@ pub(crate) fn set_owner_only(_builder: &mut DirBuilder) {}
 pub(crate) fn set_executable(_options: &mut OpenOptions) {}
 
 pub(crate) fn set_no_follow(_options: &mut OpenOptions) {}
-
-pub(crate) fn is_executable(path: &Path) -> io::Result<bool> {
-    path.metadata().map(|_| true)
-}
-
-pub(crate) fn is_owner_executable(_file: &File) -> bool {
-    false
-}
 
 pub(crate) fn make_executable(path: &Path) -> io::Result<()> {
     path.metadata().map(drop)
@@ -131,18 +119,6 @@ pub(crate) fn symlink_dir(target: &Path, link: &Path) -> io::Result<()> {
     std::os::windows::fs::symlink_dir(target, link)
 }
 
-pub(crate) fn swap(_one: &Path, _other: &Path) -> io::Result<bool> {
-    Ok(false)
-}
-
-pub(crate) fn share_blocks(_from: &File, _to: &File) -> bool {
-    false
-}
-
-pub(crate) fn reflink(_from: &Path, _to: &Path) -> io::Result<bool> {
-    Ok(false)
-}
-
 /// The standard library has no stable file index. The time of creation, in steps of 100 ns, tells
 /// files apart instead.
 pub(crate) fn identity(metadata: &Metadata) -> FileIdentity {
@@ -158,11 +134,6 @@ pub(crate) fn has_hard_links(_metadata: &Metadata) -> bool {
 /// renamed it, so a file that could be opened has not been moved since.
 pub(crate) fn is_same_file(_file: &File, path: &Path) -> bool {
     path.symlink_metadata().is_ok_and(|metadata| metadata.is_file())
-}
-
-/// Always `None`: Windows cannot promise that a read does not wait for the disk.
-pub fn read_cached(_file: &File, _buffer: &mut [u8], _offset: u64) -> Option<usize> {
-    None
 }
 
 pub(crate) fn read_at(file: &File, buffer: &mut [u8], offset: u64) -> io::Result<usize> {
@@ -244,11 +215,6 @@ pub fn canonicalize(path: impl AsRef<Path>) -> io::Result<PathBuf> {
         Some(Prefix::VerbatimUNC(..)) => text.replacen(r"\\?\UNC\", r"\\", 1).into(),
         _ => path,
     })
-}
-
-/// Always `None`: only Linux can check a whole path for symlinks in one call.
-pub(crate) fn canonicalize_without_links(_path: &Path) -> Option<PathBuf> {
-    None
 }
 
 /// A long path in the form `\\?\C:\…`, which has no limit of 260 characters.
