@@ -2,7 +2,6 @@
 //! hints.
 
 use std::error::Error;
-use std::sync::Arc;
 
 use crate::diagnostic::causes::{Reason, RequestFailure};
 use crate::diagnostic::hint::Hint;
@@ -99,16 +98,6 @@ pub trait Classify: Error {
 }
 
 impl<E: Classify> Classify for Box<E> {
-    fn classify(&self) -> Classification {
-        E::classify(self)
-    }
-
-    fn to_diagnostic(&self) -> Diagnostic {
-        E::to_diagnostic(self)
-    }
-}
-
-impl<E: Classify> Classify for Arc<E> {
     fn classify(&self) -> Classification {
         E::classify(self)
     }

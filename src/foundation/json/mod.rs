@@ -140,8 +140,6 @@ pub enum JsonError {
         path: String,
         source: Box<dyn std::error::Error + Send + Sync>,
     },
-    #[error("the document contains too many values")]
-    TooManyValues,
     #[error("the document has format version `{found}`, but this program only supports version 1")]
     FormatVersion { found: String },
 }
@@ -158,11 +156,9 @@ impl Classify for JsonError {
         match self {
             Self::FormatVersion { .. } => ErrorKind::Local
                 .hint("use the version of `provender` that wrote the document, or a newer one"),
-            Self::Empty
-            | Self::Syntax(_)
-            | Self::Unexpected { .. }
-            | Self::Invalid { .. }
-            | Self::TooManyValues => ErrorKind::Local.into(),
+            Self::Empty | Self::Syntax(_) | Self::Unexpected { .. } | Self::Invalid { .. } => {
+                ErrorKind::Local.into()
+            }
         }
     }
 }
