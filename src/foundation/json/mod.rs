@@ -110,16 +110,9 @@ pub fn to_go_string(value: &(impl Serialize + ?Sized)) -> String {
 
 /// Adds Go's escapes to a whole document. JSON allows these characters only inside strings.
 fn escape_like_go(plain: &str) -> String {
-    let mut escaped = String::with_capacity(plain.len());
-    for c in plain.chars() {
-        match c {
-            '<' => escaped.push_str("\\u003c"),
-            '>' => escaped.push_str("\\u003e"),
-            '&' => escaped.push_str("\\u0026"),
-            '\u{2028}' => escaped.push_str("\\u2028"),
-            '\u{2029}' => escaped.push_str("\\u2029"),
-            other => escaped.push(other),
-        }
+    let mut escaped = plain.to_owned();
+    for c in ['<', '>', '&', '\u{2028}', '\u{2029}'] {
+        escaped = escaped.replace(c, &format!("\\u{:04x}", u32::from(c)));
     }
     escaped
 }

@@ -48,20 +48,13 @@ enum DuplicateKeys {
 impl JsonTree {
     /// Parses the only value in `text`.
     pub fn parse(text: &[u8]) -> Result<Self, JsonTreeError> {
-        Self::read(text, DuplicateKeys::LastWins, &PartCount::default())
+        let parts = PartCount::default();
+        Self::from_raw(serde_json::from_slice(text)?, MAX_DEPTH, DuplicateKeys::LastWins, &parts)
     }
 
     /// Like [`Self::parse`], but refuses repeated names. Adds to the `parts` of a larger document.
     pub fn parse_unambiguous(text: &[u8], parts: &PartCount) -> Result<Self, JsonTreeError> {
-        Self::read(text, DuplicateKeys::Reject, parts)
-    }
-
-    fn read(
-        text: &[u8],
-        duplicates: DuplicateKeys,
-        parts: &PartCount,
-    ) -> Result<Self, JsonTreeError> {
-        Self::from_raw(serde_json::from_slice(text)?, MAX_DEPTH, duplicates, parts)
+        Self::from_raw(serde_json::from_slice(text)?, MAX_DEPTH, DuplicateKeys::Reject, parts)
     }
 
     fn from_raw(
@@ -71,25 +64,20 @@ impl JsonTree {
         parts: &PartCount,
     ) -> Result<Self, JsonTreeError> {
         let remaining_depth = depth.checked_sub(1).ok_or(JsonTreeError::TooDeep)?;
+        let child = |raw: &RawValue| Self::from_raw(raw, remaining_depth, duplicates, parts);
         let text = raw.get();
 
         match text.as_bytes().first() {
             Some(b'"') => Ok(Self::String(serde_json::from_str(text)?)),
             Some(b'[') => {
-                let elements = json_items(text.as_bytes(), parts)?
-                    .into_iter()
-                    .map(|raw| Self::from_raw(raw, remaining_depth, duplicates, parts));
+                let elements = json_items(text.as_bytes(), parts)?.into_iter().map(child);
                 Ok(Self::List(elements.collect::<Result<_, _>>()?))
             }
             Some(b'{') => {
                 let members = json_members(text.as_bytes(), parts)?;
                 let count = members.len();
-                let members = members.into_iter().map(|(key, raw)| {
-                    Ok::<_, JsonTreeError>((
-                        key,
-                        Self::from_raw(raw, remaining_depth, duplicates, parts)?,
-                    ))
-                });
+                let members =
+                    members.into_iter().map(|(key, raw)| child(raw).map(|value| (key, value)));
                 let members: BTreeMap<_, _> = members.collect::<Result<_, _>>()?;
 
                 if duplicates == DuplicateKeys::Reject && members.len() < count {
