@@ -167,14 +167,11 @@ impl RepositoryTemplate {
     /// Whether a `/` or `.` separates all placeholders, so that no two providers share a
     /// repository. A hyphen is not enough, since names can contain one.
     pub fn is_unambiguous(&self) -> bool {
-        let mut parts =
-            self.0.split("${").skip(1).filter_map(|part| part.split_once('}')).peekable();
-        let mut is_separated = true;
-        while let Some((_, between)) = parts.next() {
-            is_separated &= parts.peek().is_none() || between.contains(['/', '.']);
-        }
-
-        is_separated
+        let parts = self.0.split("${").skip(1).filter_map(|part| part.split_once('}'));
+        let mut separators: Vec<&str> = parts.map(|(_, after)| after).collect();
+        // The text after the last placeholder separates nothing.
+        separators.pop();
+        separators.iter().all(|separator| separator.contains(['/', '.']))
     }
 
     /// Fills in the placeholders.

@@ -68,10 +68,7 @@ impl Constant {
 
     /// The value if it is a boolean. Strings are not converted.
     pub fn as_bool(&self) -> Option<bool> {
-        if let Self::Bool(value) = self {
-            return Some(*value);
-        }
-        None
+        if let Self::Bool(value) = self { Some(*value) } else { None }
     }
 }
 
@@ -171,13 +168,10 @@ fn root_name(expression: &Expression) -> Option<String> {
         return Some(name.to_string());
     }
 
-    let keywords = [
-        ("null", Expression::Null),
-        ("true", Expression::Bool(true)),
-        ("false", Expression::Bool(false)),
-    ];
-    let (keyword, _) = keywords.into_iter().find(|(_, value)| value == expression)?;
-    Some(keyword.to_owned())
+    if let Expression::Bool(value) = expression {
+        return Some(value.to_string());
+    }
+    (*expression == Expression::Null).then(|| "null".to_owned())
 }
 
 #[cfg(test)]

@@ -102,11 +102,8 @@ impl Argument {
                 keys.retain(|(outer, _)| *outer < depth);
                 keys.push((depth, word));
             } else if token.kind == TokenKind::Literal {
-                let path = keys.iter();
-                strings.push((
-                    path.map(|(_, key)| (*key).to_owned()).collect(),
-                    token.offset..token.end(),
-                ));
+                let path = keys.iter().map(|(_, key)| (*key).to_owned()).collect();
+                strings.push((path, token.offset..token.end()));
             }
             if matches!(token.kind, TokenKind::Name | TokenKind::Literal) {
                 word = token.text;

@@ -106,7 +106,8 @@ impl ProcessTree {
     /// Fails if the program cannot be started, or [`kill_all`] has been called
     /// (`io::ErrorKind::Interrupted`).
     pub fn spawn(command: &mut Command) -> io::Result<Self> {
-        own_group(command);
+        #[cfg(unix)]
+        command.process_group(0);
         Self::spawn_in_foreground(command)
     }
 
@@ -164,11 +165,6 @@ pub fn has_terminal_open(id: u32) -> Option<bool> {
     Some(false)
 }
 
-#[cfg(unix)]
-fn own_group(command: &mut Command) {
-    command.process_group(0);
-}
-
 /// Kills a process, its descendants, and all process groups that they lead. Some programs, such as
 /// `timeout`, start a group of their own.
 #[cfg(unix)]
@@ -212,9 +208,6 @@ fn children(id: u32) -> Vec<u32> {
 }
 
 /// There are no process groups, so only the process itself is killed.
-#[cfg(not(unix))]
-fn own_group(_command: &mut Command) {}
-
 #[cfg(not(unix))]
 fn kill_group(_id: u32) {}
 

@@ -40,11 +40,9 @@ where
 }
 
 /// Starts `work` at once, before the future is polled.
-fn start_blocking<T, F>(work: F) -> impl Future<Output = T>
-where
-    T: Send + 'static,
-    F: FnOnce() -> T + Send + 'static,
-{
+fn start_blocking<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> impl Future<Output = T> {
     let task = start_erased(Box::new(move || Box::new(work())));
     async move { *task.await.downcast::<T>().expect("it is what `work` has returned") }
 }

@@ -11,6 +11,7 @@
 
 use crate::address::go_url;
 use crate::address::module::ModuleSourceError;
+use crate::address::module::subdir::split_query;
 use crate::address::tool::Tool;
 
 const GITHUB_FORM: &str = "`github.com/OWNER/REPOSITORY`";
@@ -69,10 +70,6 @@ fn expansion(getter: Option<&'static str>, url: String) -> DetectedSource {
 
 fn malformed_error(source: &str, form: &'static str) -> ModuleSourceError {
     ModuleSourceError::MalformedShorthand { text: source.to_owned(), form }
-}
-
-fn split_query(text: &str) -> (&str, &str) {
-    text.find('?').map_or((text, ""), |at| text.split_at(at))
 }
 
 fn with_git_suffix(path: &str) -> String {

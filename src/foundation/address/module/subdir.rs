@@ -22,10 +22,7 @@ pub struct SplitSource {
 
 /// Splits at the first `//` after the scheme and before the query (facts/modules 1.5).
 pub fn split(source: &str) -> SplitSource {
-    let (address, query) = match source.find('?') {
-        Some(at) => source.split_at(at),
-        None => (source, ""),
-    };
+    let (address, query) = split_query(source);
     let scheme_end = address.find("://").map_or(0, |at| at + 3);
     let Some(at) = address[scheme_end..].find("//") else {
         return SplitSource { package: source.to_owned(), subdir: String::new() };
@@ -37,6 +34,11 @@ pub fn split(source: &str) -> SplitSource {
         package: format!("{}{query}", &address[..at]),
         subdir: if subdir.is_empty() { String::new() } else { clean_path(subdir) },
     }
+}
+
+/// The text before the query, and the query with its `?`.
+pub(super) fn split_query(text: &str) -> (&str, &str) {
+    text.find('?').map_or((text, ""), |at| text.split_at(at))
 }
 
 /// Inserts the subdirectory before the query (facts/modules 1.6).
