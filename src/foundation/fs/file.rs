@@ -147,6 +147,11 @@ pub fn sha256_path_text(path: &Path) -> Sha256Digest {
     Sha256Digest(Sha256Hasher::digest(path.as_os_str().as_encoded_bytes()).into())
 }
 
+/// Copies the file `from` to the open file `to`. Returns the digest and the size.
+fn copy_hashed(from: &Path, to: &File) -> Result<(Sha256Digest, u64), DiskError> {
+    hash_package(from, to).map_err(DiskError::wrap("copy", from))
+}
+
 /// Copies the file `from` into `to` on the blocking pool. Returns its SHA-256 and its size in
 /// bytes.
 ///
@@ -154,7 +159,7 @@ pub fn sha256_path_text(path: &Path) -> Sha256Digest {
 pub async fn copy_hashed_to(from: &Path, to: &TempFile) -> Result<(Sha256Digest, u64), DiskError> {
     let target = to.file().try_clone().map_err(DiskError::wrap("write", to.path()))?;
     let from = from.to_owned();
-    run_blocking(move || hash_package(&from, &target).map_err(DiskError::wrap("copy", &from))).await
+    run_blocking(move || copy_hashed(&from, &target)).await
 }
 
 /// Creates the file `to` with the content and mode of `from`.
