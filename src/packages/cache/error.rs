@@ -7,12 +7,10 @@ use provender_foundation::fs::DiskError;
 
 /// Why a package cannot be put into a cache or an install directory, or taken from there.
 #[derive(Debug, thiserror::Error)]
+#[error(transparent)]
 pub enum CacheError {
-    #[error(transparent)]
     Disk(#[from] DiskError),
-    #[error(transparent)]
     Archive(#[from] ArchiveError),
-    #[error(transparent)]
     Other(#[from] Diagnostic),
 }
 

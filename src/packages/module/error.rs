@@ -12,19 +12,15 @@ use crate::module::lock::mismatch::ModuleMismatch;
 
 /// Why a module could not be installed or mirrored.
 #[derive(Debug, thiserror::Error)]
+#[error(transparent)]
 pub enum ModuleInstallError {
-    #[error(transparent)]
     Fetch(#[from] ModuleDownloadError),
-    #[error(transparent)]
     LockMismatch(#[from] Box<ModuleMismatch>),
     /// The gate refuses every release that the call accepts.
-    #[error(transparent)]
     Blocked(#[from] Box<BlockedRelease>),
     /// A failure of one call, which other calls of the same package need not have.
-    #[error(transparent)]
     Call(Diagnostic),
     /// Any other failure. It applies to all calls of the package.
-    #[error(transparent)]
     Other(#[from] Diagnostic),
 }
 

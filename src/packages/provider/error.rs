@@ -11,29 +11,22 @@ use crate::provider::verify::AuthenticationError;
 
 /// Why a provider package could not be obtained, verified or stored.
 #[derive(Debug, thiserror::Error)]
+#[error(transparent)]
 pub enum PackageError {
-    #[error(transparent)]
     Source(#[from] SourceError),
     #[error("cannot download the package")]
     Download(#[from] HttpError),
-    #[error(transparent)]
     Archive(#[from] ArchiveError),
-    #[error(transparent)]
     DirectoryHash(#[from] DirectoryHashError),
     #[error("the package is not signed, and `--require-signature` is set")]
     Unsigned,
     /// The directory of an unpacked package is invalid.
-    #[error(transparent)]
     Unpacked(Diagnostic),
-    #[error(transparent)]
     ExpiredKey(Diagnostic),
     /// The package matches none of the hashes in a root module's lock file.
-    #[error(transparent)]
     LockMismatch(Diagnostic),
     /// A local file or directory cannot be read or written.
-    #[error(transparent)]
     Disk(Diagnostic),
-    #[error(transparent)]
     Other(#[from] Diagnostic),
 }
 

@@ -16,18 +16,15 @@ use provender_protocols::oci::OciError;
 
 /// Why a module package cannot be fetched.
 #[derive(Debug, thiserror::Error)]
+#[error(transparent)]
 pub enum ModuleDownloadError {
     #[error("{}", GitError::Offline)]
     Offline,
     /// The package does not have exactly one directory that matches the subdirectory of the source.
-    #[error(transparent)]
     Subdir(Diagnostic),
     /// A web server refused the URL, perhaps because it has expired.
-    #[error(transparent)]
     UrlRefused(Diagnostic),
-    #[error(transparent)]
     Disk(#[from] DiskError),
-    #[error(transparent)]
     Other(#[from] Diagnostic),
 }
 

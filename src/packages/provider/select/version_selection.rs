@@ -66,14 +66,12 @@ pub(crate) struct ChosenVersions {
 
 /// Why no version can be chosen.
 #[derive(Debug, thiserror::Error)]
+#[error(transparent)]
 pub(crate) enum ChoiceError {
     /// The rules do not allow the versions that match.
-    #[error(transparent)]
     Refused(#[from] Box<BlockedRelease>),
     /// No version meets the constraints.
-    #[error(transparent)]
     NoMatch(Diagnostic),
-    #[error(transparent)]
     Other(#[from] Diagnostic),
 }
 

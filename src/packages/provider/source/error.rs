@@ -13,38 +13,28 @@ use provender_protocols::registry::ProviderRegistryError;
 
 /// Why a source cannot list versions or describe a package.
 #[derive(Debug, thiserror::Error)]
+#[error(transparent)]
 pub enum SourceError {
     /// The source does not have the provider or the version, or hides it.
-    #[error(transparent)]
     NotFound(Diagnostic),
     /// The source has the version only for other platforms.
-    #[error(transparent)]
     NoPlatform(Diagnostic),
     /// A mirror lacks a platform that the publisher's checksums in it list.
-    #[error(transparent)]
     PlatformNotMirrored(Diagnostic),
     /// A network mirror has the provider, but not the version.
-    #[error(transparent)]
     NoVersionDocument(Diagnostic),
     /// None of several sources has the provider.
-    #[error(transparent)]
     ProviderNotFound(Diagnostic),
     /// None of several sources has the package, but one has the version for another platform.
-    #[error(transparent)]
     PlatformNowhere(Diagnostic),
     /// Neither `terraform` nor `tofu` supports the plugin protocol of the package.
-    #[error(transparent)]
     Unsupported(Diagnostic),
     /// The URL of SHA256SUMS or its signature was refused, perhaps because it has expired.
-    #[error(transparent)]
     UrlRefused(Diagnostic),
     /// The SHA256SUMS document is not authentic.
-    #[error(transparent)]
     Signature(Diagnostic),
     /// The source needs the network, which `--offline` forbids.
-    #[error(transparent)]
     Offline(Diagnostic),
-    #[error(transparent)]
     Other(#[from] Diagnostic),
 }
 
