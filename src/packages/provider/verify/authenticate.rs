@@ -19,8 +19,7 @@
 
 use std::sync::OnceLock;
 
-use provender_foundation::archive::ArchiveError;
-use provender_foundation::diagnostic::{Classification, Classify, ErrorKind};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt};
 use provender_foundation::hash::{HashScheme, PackageHash, Sha256Digest};
 use provender_protocols::signature::{ShasumsError, Verdict, VerifiedChecksums};
 
@@ -67,63 +66,16 @@ pub enum ReportedEntry<'a> {
     },
 }
 
-/// A package does not match the checksums of its source, or these contradict each other.
-#[derive(Debug, thiserror::Error)]
-pub enum AuthenticationError {
-    #[error("`packages` in the registry's response lacks this platform")]
-    PlatformNotReported,
-    #[error("the registry reports a size of {0} bytes")]
-    ReportedSize(i64),
-    #[error("the archive has {got} bytes, but the registry reports {expected}")]
-    Size { got: u64, expected: u64 },
-    #[error("`packages` in the registry's response has no `zh:` hash for this platform")]
-    NoReportedHash,
-    /// A `zh:` hash in `packages` contradicts `shasum`.
-    #[error(
-        "the registry contradicts itself: `packages` has `{reported}`, `shasum` is `{announced}`"
-    )]
-    ReportedHash {
-        reported: PackageHash,
-        /// The hash made from `shasum`.
-        announced: PackageHash,
-    },
-    #[error(transparent)]
-    NotListed(#[from] ShasumsError),
-    #[error("the SHA256SUMS document lists `{listed}`, but the registry reports `{announced}`")]
-    ChecksumsDisagree { listed: Sha256Digest, announced: Sha256Digest },
-    #[error("the archive has SHA-256 `{got}`, expected `{expected}`")]
-    Digest { got: Sha256Digest, expected: Sha256Digest },
-    #[error("the mirror lists only hashes of unknown schemes: {}", format_hashes(.0))]
-    NoKnownScheme(Vec<PackageHash>),
-    #[error(
-        "the archive has {}, but the mirror lists {}",
-        format_hashes(got),
-        format_hashes(expected)
-    )]
-    NoMatchingHash { got: Vec<PackageHash>, expected: Vec<PackageHash> },
-    #[error("the archive cannot be hashed")]
-    Archive(#[source] ArchiveError),
+/// The error for an archive that does not match the checksums of its source.
+fn mismatch(message: String) -> Diagnostic {
+    let hint = "a proxy or artifact store may have changed the package; if the error persists, report it to the operator of the source";
+    ErrorKind::Verification.error(message).hint(hint)
 }
 
-impl Classify for AuthenticationError {
-    fn classify(&self) -> Classification {
-        match self {
-            Self::Archive(error) => error.classify(),
-            Self::NotListed(error) => error.classify(),
-            Self::Size { .. } | Self::Digest { .. } | Self::NoMatchingHash { .. } => {
-                ErrorKind::Verification.hint(
-                    "a proxy or artifact store may have changed the package; if the error persists, report it to the operator of the source",
-                )
-            }
-            Self::PlatformNotReported
-            | Self::ReportedSize(_)
-            | Self::NoReportedHash
-            | Self::ReportedHash { .. }
-            | Self::ChecksumsDisagree { .. }
-            | Self::NoKnownScheme(_) => ErrorKind::Verification
-                .hint("the source contradicts itself; report this to its operator"),
-        }
-    }
+/// The error for a source whose checksums are incomplete, or contradict each other.
+fn contradiction(message: impl Into<String>) -> Diagnostic {
+    let hint = "the source contradicts itself; report this to its operator";
+    ErrorKind::Verification.error(message).hint(hint)
 }
 
 /// Checks a package against all checksums and sizes from its source. Blocks if an `h1:` hash has to
@@ -134,7 +86,7 @@ impl Classify for AuthenticationError {
 pub fn authenticate(
     package: UnverifiedPackage,
     expectation: PackageExpectation<'_>,
-) -> Result<VerifiedPackage, AuthenticationError> {
+) -> Result<VerifiedPackage, Diagnostic> {
     authenticate_with_h1(package, expectation, OnceLock::new())
 }
 
@@ -143,7 +95,7 @@ pub(crate) fn authenticate_with_h1(
     package: UnverifiedPackage,
     expectation: PackageExpectation<'_>,
     h1_zip: OnceLock<PackageHash>,
-) -> Result<VerifiedPackage, AuthenticationError> {
+) -> Result<VerifiedPackage, Diagnostic> {
     let outcome = match expectation {
         PackageExpectation::Registry(registry) => check_registry(&package, &registry),
         PackageExpectation::Mirror(hashes) => check_mirror(&package, hashes, &h1_zip),
@@ -155,57 +107,62 @@ pub(crate) fn authenticate_with_h1(
 impl RegistryExpectation<'_> {
     /// Checks that the registry's metadata is consistent, and returns the verdict for an archive
     /// that matches it. Does not need the archive.
-    pub fn verdict(&self) -> Result<Verdict, AuthenticationError> {
+    pub fn verdict(&self) -> Result<Verdict, Diagnostic> {
         let announced = self.announced;
         self.reported_size()?;
         check_reported(self.reported, announced)?;
 
         let listed = self.listed.clone()?;
         if listed != announced {
-            return Err(AuthenticationError::ChecksumsDisagree { listed, announced });
+            return Err(contradiction(format!(
+                "the SHA256SUMS document lists `{listed}`, but the registry reports `{announced}`"
+            )));
         }
 
         Ok(self.shasums.verdict())
     }
 
-    fn reported_size(&self) -> Result<Option<u64>, AuthenticationError> {
+    fn reported_size(&self) -> Result<Option<u64>, Diagnostic> {
         let size = match self.reported {
             ReportedEntry::Nothing => return Ok(None),
-            ReportedEntry::OtherPlatforms => return Err(AuthenticationError::PlatformNotReported),
+            ReportedEntry::OtherPlatforms => {
+                return Err(contradiction(
+                    "`packages` in the registry's response lacks this platform",
+                ));
+            }
             ReportedEntry::Package { size, .. } => size,
         };
 
         let positive = u64::try_from(size).ok().filter(|size| *size > 0);
-        positive.map(Some).ok_or(AuthenticationError::ReportedSize(size))
+        let invalid = || contradiction(format!("the registry reports a size of {size} bytes"));
+        positive.map(Some).ok_or_else(invalid)
     }
 }
 
 fn check_registry(
     package: &UnverifiedPackage,
     registry: &RegistryExpectation<'_>,
-) -> Result<Verdict, AuthenticationError> {
+) -> Result<Verdict, Diagnostic> {
     let verdict = registry.verdict()?;
 
+    let UnverifiedPackage { size, digest, .. } = *package;
     if let Some(expected) = registry.reported_size()?
-        && package.size != expected
+        && size != expected
     {
-        return Err(AuthenticationError::Size { got: package.size, expected });
+        let message = format!("the archive has {size} bytes, but the registry reports {expected}");
+        return Err(mismatch(message));
     }
-    if package.digest != registry.announced {
-        return Err(AuthenticationError::Digest {
-            got: package.digest,
-            expected: registry.announced,
-        });
+
+    let expected = registry.announced;
+    if digest != expected {
+        return Err(mismatch(format!("the archive has SHA-256 `{digest}`, expected `{expected}`")));
     }
 
     Ok(verdict)
 }
 
 /// Checks `packages` (facts/providers 2.12). Like `tofu`, this does not compare a reported `h1:`.
-fn check_reported(
-    reported: ReportedEntry<'_>,
-    announced: Sha256Digest,
-) -> Result<(), AuthenticationError> {
+fn check_reported(reported: ReportedEntry<'_>, announced: Sha256Digest) -> Result<(), Diagnostic> {
     let ReportedEntry::Package { hashes, .. } = reported else {
         return Ok(());
     };
@@ -213,13 +170,14 @@ fn check_reported(
     let announced = PackageHash::zh(announced);
     let mut zh_hashes = hashes.iter().filter(|hash| hash.scheme() == HashScheme::Zh).peekable();
     if zh_hashes.peek().is_none() {
-        return Err(AuthenticationError::NoReportedHash);
+        let message = "`packages` in the registry's response has no `zh:` hash for this platform";
+        return Err(contradiction(message));
     }
 
     match zh_hashes.find(|hash| **hash != announced) {
-        Some(reported) => {
-            Err(AuthenticationError::ReportedHash { reported: reported.clone(), announced })
-        }
+        Some(reported) => Err(contradiction(format!(
+            "the registry contradicts itself: `packages` has `{reported}`, `shasum` is `{announced}`"
+        ))),
         None => Ok(()),
     }
 }
@@ -230,7 +188,7 @@ fn check_mirror(
     package: &UnverifiedPackage,
     hashes: &[PackageHash],
     h1_zip: &OnceLock<PackageHash>,
-) -> Result<Verdict, AuthenticationError> {
+) -> Result<Verdict, Diagnostic> {
     // The tools do not check a package whose mirror lists no hashes (facts/providers 8.7).
     if hashes.is_empty() {
         return Ok(Verdict::Unauthenticated);
@@ -239,21 +197,24 @@ fn check_mirror(
     // Hashes that can never match must not pass for a check (facts/providers 4.1).
     let has_scheme = |scheme| hashes.iter().any(|hash| hash.scheme() == scheme);
     if !has_scheme(HashScheme::Zh) && !has_scheme(HashScheme::H1) {
-        return Err(AuthenticationError::NoKnownScheme(hashes.to_vec()));
+        let listed = format_hashes(hashes);
+        let message = format!("the mirror lists only hashes of unknown schemes: {listed}");
+        return Err(contradiction(message));
     }
 
     // The `zh:` hash is already known, whereas `h1:` takes a pass over all files in the archive.
     let mut got = vec![PackageHash::zh(package.digest)];
     if !hashes.contains(&got[0]) && has_scheme(HashScheme::H1) {
-        got.push(
-            get_or_compute_h1(h1_zip, &package.path).map_err(AuthenticationError::Archive)?.clone(),
-        );
+        let h1 = get_or_compute_h1(h1_zip, &package.path);
+        got.push(h1.context("the archive cannot be hashed")?.clone());
     }
 
     if got.iter().any(|hash| hashes.contains(hash)) {
         return Ok(Verdict::Checksum);
     }
-    Err(AuthenticationError::NoMatchingHash { got, expected: hashes.to_vec() })
+    let got = format_hashes(&got);
+    let listed = format_hashes(hashes);
+    Err(mismatch(format!("the archive has {got}, but the mirror lists {listed}")))
 }
 
 /// Formats hashes for a message. Escapes them, since a mirror's hashes are untrusted text.
