@@ -16,7 +16,7 @@ use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_protocols::signature::Verdict;
 
 use crate::cache::error::CacheError;
-use crate::cache::layout::{CacheLayout, write_json};
+use crate::cache::layout::write_json;
 use crate::cache::packages::PackageCache;
 use crate::cache::record::CacheRecord;
 use crate::cache::unpacked::UnpackedFiles;
@@ -29,7 +29,7 @@ use crate::provider::verify::{
 #[derive(Debug)]
 pub struct CacheEntry {
     cache: PackageCache,
-    digest: Sha256Digest,
+    pub(crate) digest: Sha256Digest,
     /// `None` if the cache is read-only. Nothing in it is changed then.
     lock: Option<FileLock>,
 }
@@ -66,7 +66,7 @@ impl PackageCache {
         &self,
         digest: Sha256Digest,
     ) -> Result<Option<CacheEntry>, CacheError> {
-        let lock = match FileLock::try_exclusive(&self.layout().lock(digest)) {
+        let lock = match FileLock::try_exclusive(&self.layout.lock(digest)) {
             Ok(Some(lock)) => Some(lock),
             Ok(None) => return Ok(None),
             Err(error) if self.is_read_only_hit(&error, digest) => None,
@@ -87,7 +87,7 @@ impl PackageCache {
     /// Locks the entry of `digest`, and waits if another process holds the lock. Blocks the thread.
     pub(crate) fn lock_entry(&self, digest: Sha256Digest) -> Result<CacheEntry, CacheError> {
         let on_wait = || notice!("waiting for another process that uses the package cache");
-        let lock = match FileLock::exclusive(&self.layout().lock(digest), on_wait) {
+        let lock = match FileLock::exclusive(&self.layout.lock(digest), on_wait) {
             Err(error) if self.is_read_only_hit(&error, digest) => None,
             other => Some(other?),
         };
@@ -105,10 +105,6 @@ impl CacheEntry {
         self.lock.is_none()
     }
 
-    pub(crate) fn digest(&self) -> Sha256Digest {
-        self.digest
-    }
-
     /// The archive of package `id`, if the entry has the `needed` content. Checks the archive's
     /// file only if it will be read. Blocks the thread.
     pub(crate) fn find(
@@ -121,8 +117,8 @@ impl CacheEntry {
         if let Some(contents) = record.contents_for(id)
             && (needed == NeededContent::Hashes || self.has_intact_files(&record))
         {
-            self.mark_used();
-            let path = self.layout().archive(self.digest).unchecked().to_owned();
+            self.cache.mark_used(self.digest);
+            let path = self.cache.layout.archive(self.digest).unchecked().to_owned();
             let archive =
                 IntactArchive::from_record(path, self.digest, record.size, contents.clone());
             return Ok(Some(archive));
@@ -141,7 +137,7 @@ impl CacheEntry {
     pub(crate) fn archive(&self, level: CheckLevel) -> Result<Option<IntactArchive>, CacheError> {
         let record = self.read_record();
         let cached = CachedArchive {
-            path: self.layout().archive(self.digest).unchecked().to_owned(),
+            path: self.cache.layout.archive(self.digest).unchecked().to_owned(),
             digest: self.digest,
             fingerprint: record.as_ref().and_then(|record| record.archive),
             content_hashes: record.as_ref().and_then(|record| record.contents.clone()),
@@ -165,7 +161,7 @@ impl CacheEntry {
                 .unwrap_or_else(|error| tracing::debug!("{error}"));
         }
 
-        self.mark_used();
+        self.cache.mark_used(self.digest);
         Ok(Some(archive))
     }
 
@@ -185,7 +181,7 @@ impl CacheEntry {
         };
 
         let Some(verdict) =
-            verification.verdict_at(SystemTime::now(), &self.cache.revocations().fingerprints())
+            verification.verdict_at(SystemTime::now(), &self.cache.revocations.fingerprints())
         else {
             tracing::info!("{id} is signed by a revoked key, so its cached archive is not used");
             return Ok(None);
@@ -242,7 +238,7 @@ impl CacheEntry {
 
     fn cached_package(&self, record: &CacheRecord, id: &PackageId) -> Option<CachedPackage> {
         Some(CachedPackage {
-            unpacked: self.layout().unpacked(self.digest).unchecked().to_owned(),
+            unpacked: self.cache.layout.unpacked(self.digest).unchecked().to_owned(),
             h1_directory: record.contents_for(id)?.h1_directory.clone(),
         })
     }
@@ -289,7 +285,7 @@ impl CacheEntry {
     pub(crate) fn find_corruptions(&self) -> Result<Vec<CacheCorruption>, CacheError> {
         let mut corruptions = Vec::new();
         let record = self.read_record();
-        let archive = self.layout().archive(self.digest);
+        let archive = self.cache.layout.archive(self.digest);
         let exists = self.cache.has_archive(self.digest);
         let is_recorded = record.as_ref().is_some_and(|record| record.archive.is_some());
 
@@ -315,7 +311,7 @@ impl CacheEntry {
         &self,
         corruptions: &[CacheCorruption],
     ) -> Result<(), CacheError> {
-        let archive = self.layout().archive(self.digest);
+        let archive = self.cache.layout.archive(self.digest);
         if corruptions.iter().any(|corruption| corruption.path == *archive.unchecked()) {
             return self.remove();
         }
@@ -325,12 +321,12 @@ impl CacheEntry {
 
     /// Deletes only the archive. Blocks the thread.
     pub(crate) fn remove_archive(&self) -> Result<(), CacheError> {
-        self.remove_part(&self.layout().archive(self.digest), |record| record.archive = None)
+        self.remove_part(&self.cache.layout.archive(self.digest), |record| record.archive = None)
     }
 
     /// Deletes only the unpacked files. Blocks the thread.
     pub(crate) fn remove_files(&self) -> Result<(), CacheError> {
-        self.remove_part(&self.layout().unpacked(self.digest), |record| record.files = None)
+        self.remove_part(&self.cache.layout.unpacked(self.digest), |record| record.files = None)
     }
 
     fn remove_part(
@@ -355,7 +351,7 @@ impl CacheEntry {
             return Ok(());
         }
 
-        let layout = self.layout();
+        let layout = &self.cache.layout;
         let record = self.cache.read_record(self.digest);
         fs::remove_dir_all(&layout.record(self.digest))?;
         fs::remove_dir_all(&layout.unpacked(self.digest))?;
@@ -369,10 +365,6 @@ impl CacheEntry {
         Ok(())
     }
 
-    fn layout(&self) -> &CacheLayout {
-        self.cache.layout()
-    }
-
     fn read_record(&self) -> Option<CacheRecord> {
         self.cache.trusted_record(self.digest)
     }
@@ -382,14 +374,10 @@ impl CacheEntry {
         match self.cache.read_record(self.digest) {
             Some(mut record) if !self.is_read_only() => {
                 edit(&mut record);
-                write_json(&self.layout().record(self.digest), &record)
+                write_json(&self.cache.layout.record(self.digest), &record)
             }
             Some(_) | None => Ok(()),
         }
-    }
-
-    fn mark_used(&self) {
-        self.cache.mark_used(self.digest);
     }
 
     /// Whether the unpacked files are those that were recorded. Reads them only if their modes or
@@ -415,7 +403,7 @@ impl CacheEntry {
         package: &VerifiedPackage,
         file: &mut Option<TempFile>,
     ) -> Result<(), CacheError> {
-        let unpacked = self.layout().unpacked(self.digest);
+        let unpacked = self.cache.layout.unpacked(self.digest);
         let staged = TempDir::create_beside(&unpacked)?;
         let contents = package.unpack(staged.path())?;
         let files = fs::backdate_and_fingerprint(staged.path())?;
@@ -435,7 +423,7 @@ impl CacheEntry {
     /// Moves `file` into place as the archive, if there is one, and returns the archive's
     /// fingerprint.
     fn persist_archive(&self, file: &mut Option<TempFile>) -> Result<FileFingerprint, CacheError> {
-        let archive = self.layout().archive(self.digest);
+        let archive = self.cache.layout.archive(self.digest);
         if let Some(file) = file.take() {
             file.persist(&archive, Durability::Synced)?;
         }
@@ -460,7 +448,7 @@ impl CacheEntry {
             CachedVerification { verdict: package.verdict().clone(), published: published.clone() };
         record.add_verification(id, verification);
 
-        let index_entry = self.layout().index_entry(id, self.digest);
+        let index_entry = self.cache.layout.index_entry(id, self.digest);
         if !index_entry.unchecked().exists() {
             if let Some(dir) = index_entry.parent_dir() {
                 fs::create_dir_all(&dir)?;
@@ -476,17 +464,17 @@ impl CacheEntry {
         }
 
         if old == Some(&*record) {
-            self.mark_used();
+            self.cache.mark_used(self.digest);
             return Ok(());
         }
 
-        let path = self.layout().record(self.digest);
+        let path = self.cache.layout.record(self.digest);
         self.cache.insert_record(self.digest, &path, record)
     }
 
     fn check_unpacked_files(&self, record: &CacheRecord) -> Option<CacheCorruption> {
         record.files.as_ref()?;
-        let path = self.layout().unpacked(self.digest);
+        let path = self.cache.layout.unpacked(self.digest);
         let actual = hash_directory(path.unchecked()).ok().map(|hash| hash.to_string());
         let expected = record.contents.as_ref()?.h1_directory.to_string();
 

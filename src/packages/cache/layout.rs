@@ -35,23 +35,15 @@ const VERSION: &str = "v1";
 /// The paths of all files in a cache directory.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct CacheLayout {
-    dir: PathBuf,
-    root: ConfinedPath,
+    /// The directory as specified by the user.
+    pub(super) dir: PathBuf,
+    pub(super) root: ConfinedPath,
 }
 
 impl CacheLayout {
     pub(crate) fn new(dir: PathBuf) -> Self {
         let root = ConfinedPath::new(&dir).join(VERSION);
         Self { dir, root }
-    }
-
-    /// The directory as specified by the user.
-    pub(crate) fn dir(&self) -> &Path {
-        &self.dir
-    }
-
-    pub(crate) fn root(&self) -> &ConfinedPath {
-        &self.root
     }
 
     pub(crate) fn archives(&self) -> ConfinedPath {

@@ -40,17 +40,17 @@ impl PackageCache {
 
     /// Sets the last use of an entry to now. Does nothing in a read-only cache. Blocks the thread.
     pub(crate) fn mark_used(&self, digest: Sha256Digest) {
-        fs::touch(&self.layout().lock(digest));
+        fs::touch(&self.layout.lock(digest));
     }
 
     /// When an entry was last used, if known. Blocks the thread.
     pub(crate) fn last_used(&self, digest: Sha256Digest) -> Option<SystemTime> {
-        self.layout().lock(digest).unchecked().symlink_metadata().ok()?.modified().ok()
+        self.layout.lock(digest).unchecked().symlink_metadata().ok()?.modified().ok()
     }
 
     /// Marks the entries of package `id` as used. Blocks at the first call for a package.
     pub fn keep_provider(&self, id: &PackageId) {
-        if !self.kept().providers.insert(self.real_id(id)) {
+        if !self.kept.lock().providers.insert(self.real_id(id)) {
             return;
         }
 
@@ -67,7 +67,7 @@ impl PackageCache {
         version: Option<&ModuleVersion>,
         locked: Option<&PackageIdentity>,
     ) {
-        if !self.kept().modules.insert((source.clone(), version.cloned(), locked.cloned())) {
+        if !self.kept.lock().modules.insert((source.clone(), version.cloned(), locked.cloned())) {
             return;
         }
 

@@ -17,12 +17,12 @@ impl PackageCache {
             return None;
         }
 
-        Some(Refs::new(&read_json(&self.layout().listed_refs(key))?, None))
+        Some(Refs::new(&read_json(&self.layout.listed_refs(key))?, None))
     }
 
     /// Removes all listings. Blocks the thread.
     pub(crate) fn forget_refs(&self) -> Result<(), DiskError> {
-        fs::remove_dir_all(&self.layout().refs())
+        fs::remove_dir_all(&self.layout.refs())
     }
 
     /// Stores the commit of each of `refs`. Blocks the thread.
@@ -32,7 +32,7 @@ impl PackageCache {
             .map(|(name, object)| (name, refs.tag_commit(name).unwrap_or_else(|| object.clone())))
             .collect();
 
-        if let Err(error) = write_json(&self.layout().listed_refs(key), &commits) {
+        if let Err(error) = write_json(&self.layout.listed_refs(key), &commits) {
             tracing::debug!("{error}");
         }
     }

@@ -129,7 +129,7 @@ impl ModuleCache {
     fn release_dir(&self, addr: &ModuleAddr, tool: Tool) -> ConfinedPath {
         // Colons have a special meaning in Windows file names.
         let host = addr.hostname().for_comparison().replace(':', "_");
-        let releases = self.cache.layout().module_releases();
+        let releases = self.cache.layout.module_releases();
         let namespace = releases.join(tool.name()).join(host).join(addr.namespace());
         namespace.join(addr.name()).join(addr.target_system())
     }

@@ -33,7 +33,7 @@ use provender_foundation::hash::{PackageIdentity, Sha256Digest};
 
 use crate::cache::entry::CacheCorruption;
 use crate::cache::error::CacheError;
-use crate::cache::layout::{CacheLayout, list_digests, read_json, write_json};
+use crate::cache::layout::{list_digests, read_json, write_json};
 use crate::cache::packages::PackageCache;
 
 const RECORD_SUFFIX: &str = ".json";
@@ -92,7 +92,7 @@ impl ModuleCache {
     /// Keeps `cache gc` from deleting any module while the lock exists. A lock for each package
     /// would need too many open files. Blocks the thread.
     pub(crate) fn lock_for_reading(&self) -> Result<FileLock, CacheError> {
-        Ok(FileLock::shared(&self.layout().module_readers_lock(), warn_about_waiting)?)
+        Ok(FileLock::shared(&self.cache.layout.module_readers_lock(), warn_about_waiting)?)
     }
 
     /// The directory of a package, which then counts as used. The caller holds
@@ -163,7 +163,7 @@ impl ModuleCache {
         identity: &PackageIdentity,
         dir: &Path,
     ) -> Result<Sha256Digest, CacheError> {
-        let staged = TempDir::create_beside(&self.layout().modules().join("new"))?;
+        let staged = TempDir::create_beside(&self.cache.layout.modules().join("new"))?;
         let content = staged.path().join("tree");
         fs::create_dir_all(&content)?;
         let fs::TreeDigest { digest, bytes } = fs::copy_tree_hashed(dir, &content)?;
@@ -185,7 +185,7 @@ impl ModuleCache {
 
     /// Lists all trees, sorted by source and identity. Blocks the thread.
     pub(crate) fn list(&self) -> Result<Vec<CachedModule>, CacheError> {
-        let digests = list_digests(&self.layout().modules(), RECORD_SUFFIX)?.into_iter();
+        let digests = list_digests(&self.cache.layout.modules(), RECORD_SUFFIX)?.into_iter();
         let mut modules: Vec<_> = digests.filter_map(|digest| self.stat(digest)).collect();
 
         modules.sort_by(|a, b| (&a.source, &a.identity).cmp(&(&b.source, &b.identity)));
@@ -216,9 +216,8 @@ impl ModuleCache {
     /// tree's lock. Blocks the thread.
     pub(crate) fn remove(&self, digest: Sha256Digest) -> Result<bool, CacheError> {
         let _lock = self.lock(digest)?;
-        let Some(_readers) = FileLock::try_exclusive(&self.layout().module_readers_lock())? else {
-            return Ok(false);
-        };
+        let readers_lock = self.cache.layout.module_readers_lock();
+        let Some(_readers) = FileLock::try_exclusive(&readers_lock)? else { return Ok(false) };
 
         self.remove_while_locked(digest)?;
         Ok(true)
@@ -227,7 +226,7 @@ impl ModuleCache {
     /// Removes leftovers of killed processes, trees without a record, and pointers without a tree.
     /// Blocks the thread.
     pub(crate) fn remove_stale_files(&self) -> Result<(), CacheError> {
-        let dir = self.layout().modules();
+        let dir = self.cache.layout.modules();
         if dir.checked()?.is_dir() {
             fs::remove_stale_temps(&dir)?;
         }
@@ -261,16 +260,12 @@ impl ModuleCache {
         Ok(Some(fs::hash_tree(tree.unchecked())?.digest))
     }
 
-    fn layout(&self) -> &CacheLayout {
-        self.cache.layout()
-    }
-
     fn tree_path(&self, digest: Sha256Digest) -> ConfinedPath {
-        self.layout().modules().join(digest.to_string())
+        self.cache.layout.modules().join(digest.to_string())
     }
 
     fn record_path(&self, digest: Sha256Digest) -> ConfinedPath {
-        self.layout().modules().join(format!("{digest}{RECORD_SUFFIX}"))
+        self.cache.layout.modules().join(format!("{digest}{RECORD_SUFFIX}"))
     }
 
     fn stat(&self, digest: Sha256Digest) -> Option<CachedModule> {
@@ -286,7 +281,7 @@ impl ModuleCache {
     }
 
     fn lock(&self, digest: Sha256Digest) -> Result<FileLock, CacheError> {
-        Ok(FileLock::exclusive(&self.layout().lock(digest), warn_about_waiting)?)
+        Ok(FileLock::exclusive(&self.cache.layout.lock(digest), warn_about_waiting)?)
     }
 }
 
@@ -358,12 +353,12 @@ impl ModuleCache {
         &self,
         key: ModuleCacheKey,
     ) -> Result<Option<FileLock>, CacheError> {
-        Ok(FileLock::try_exclusive(&self.layout().lock(key.0))?)
+        Ok(FileLock::try_exclusive(&self.cache.layout.lock(key.0))?)
     }
 
     /// Removes the pointers whose trees are gone, and leftovers of killed processes.
     fn remove_stale_pointers(&self) -> Result<(), CacheError> {
-        let dir = self.layout().module_sources();
+        let dir = self.cache.layout.module_sources();
         if !dir.checked()?.is_dir() {
             return Ok(());
         }
@@ -389,11 +384,11 @@ impl ModuleCache {
             PackageIdentity::Archive(digest) => format!("sha256-{digest}"),
             PackageIdentity::Directory => "directory".to_owned(),
         };
-        self.layout().module_sources().join(format!("{}.{name}", key.0))
+        self.cache.layout.module_sources().join(format!("{}.{name}", key.0))
     }
 
     fn latest_path(&self, key: ModuleCacheKey, mirror: Option<Sha256Digest>) -> ConfinedPath {
         let name = mirror.map_or("latest".to_owned(), |mirror| mirror.to_string());
-        self.layout().module_sources().join(format!("{}.{name}", key.0))
+        self.cache.layout.module_sources().join(format!("{}.{name}", key.0))
     }
 }

@@ -26,7 +26,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::SystemTime;
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 
 use provender_foundation::address::{Hostname, ModuleSource, PackageId, Platform, ProviderAddr};
 use provender_foundation::fs::{self, ConfinedPath, DiskError, Durability, TempDir};
@@ -53,20 +53,20 @@ const CACHEDIR_TAG: &[u8] = b"Signature: 8a477f597d28d172789f06886806bc55\n";
 /// its files are copied and hashed before use.
 #[derive(Debug, Clone)]
 pub struct PackageCache {
-    layout: CacheLayout,
+    pub(super) layout: CacheLayout,
     dir_hashes: DirHashCache,
     /// Whether every user, or the author of the surrounding repository, can write to the cache, so
     /// that its records may be forged.
     is_untrusted: bool,
     /// Revoked signing keys. A cached package that one of them signed is not used.
-    revocations: RevokedKeys,
+    pub(super) revocations: RevokedKeys,
     /// Whether packages from OpenTofu's registry are accepted without a signature.
     enforcement: GpgEnforcement,
     /// The host that `localterraform.com` stands for. Packages are recorded under their real host.
     backend_host: Option<Hostname>,
     /// Whether this handle or a clone of it has added anything.
     has_grown: Arc<AtomicBool>,
-    kept: Arc<Mutex<PackagesInUse>>,
+    pub(super) kept: Arc<Mutex<PackagesInUse>>,
     /// The directory of a temporary cache, which is deleted with the last handle.
     temporary: Option<Arc<TempDir>>,
 }
@@ -95,12 +95,12 @@ impl PackageCache {
     /// Opens the cache in `dir`, and creates it if it is missing. An existing one may be read-only.
     pub(crate) fn open(dir: impl Into<PathBuf>) -> Result<Self, CacheError> {
         let layout = CacheLayout::new(dir.into());
-        layout.root().check_no_symlink_parents()?;
+        layout.root.check_no_symlink_parents()?;
         layout.subdirs().iter().try_for_each(ConfinedPath::check_no_symlinks)?;
 
         match create_layout(&layout) {
             // Restored caches often lack empty directories.
-            Err(error) if error.is_access_denied() && layout.root().unchecked().is_dir() => {
+            Err(error) if error.is_access_denied() && layout.root.unchecked().is_dir() => {
                 tracing::debug!("{error}: {}", error.source);
             }
             created => created?,
@@ -115,7 +115,7 @@ impl PackageCache {
             tracing::info!(
                 "every user can write to the package cache `{}`, so its packages are copied and hashed before use, \
                  and its records are ignored",
-                layout.dir().display()
+                layout.dir.display()
             );
         }
 
@@ -171,14 +171,6 @@ impl PackageCache {
         self.enforcement.applies_to(id.addr.hostname())
     }
 
-    pub(crate) fn revocations(&self) -> &RevokedKeys {
-        &self.revocations
-    }
-
-    pub(crate) fn kept(&self) -> MutexGuard<'_, PackagesInUse> {
-        self.kept.lock()
-    }
-
     pub(crate) fn mark_grown(&self) {
         self.has_grown.store(true, Ordering::Relaxed);
     }
@@ -218,7 +210,7 @@ impl PackageCache {
     /// The cache in `dir`, if it exists.
     pub(crate) fn open_existing(dir: impl Into<PathBuf>) -> Option<Self> {
         let layout = CacheLayout::new(dir.into());
-        let exists = layout.root().unchecked().is_dir();
+        let exists = layout.root.unchecked().is_dir();
         exists.then(|| Self::from_layout(layout))
     }
 
@@ -280,16 +272,12 @@ impl PackageCache {
     pub(crate) fn remove_stale_temps(&self) -> Result<(), CacheError> {
         let layout = &self.layout;
         let dirs =
-            [layout.root().clone(), layout.archives(), layout.unpacked_dirs(), layout.records()];
+            [layout.root.clone(), layout.archives(), layout.unpacked_dirs(), layout.records()];
 
         for dir in dirs {
             fs::remove_stale_temps(&dir)?;
         }
         Ok(())
-    }
-
-    pub(crate) fn layout(&self) -> &CacheLayout {
-        &self.layout
     }
 
     /// The record of an archive, if it can be trusted.
@@ -337,7 +325,7 @@ impl PackageCache {
 fn create_layout(layout: &CacheLayout) -> Result<(), DiskError> {
     layout.subdirs().iter().try_for_each(|dir| fs::create_private_dir_all(dir.unchecked()))?;
 
-    let tag = layout.root().join(CACHEDIR_TAG_NAME);
+    let tag = layout.root.join(CACHEDIR_TAG_NAME);
     if tag.unchecked().exists() {
         Ok(())
     } else {
@@ -346,8 +334,8 @@ fn create_layout(layout: &CacheLayout) -> Result<(), DiskError> {
 }
 
 fn is_world_writable(layout: &CacheLayout) -> bool {
-    fs::is_world_writable(layout.dir())
-        || fs::is_world_writable(layout.root().unchecked())
+    fs::is_world_writable(&layout.dir)
+        || fs::is_world_writable(layout.root.unchecked())
         || layout.subdirs().iter().any(|part| fs::is_world_writable(part.unchecked()))
 }
 

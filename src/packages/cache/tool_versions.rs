@@ -30,7 +30,7 @@ impl PackageCache {
             return ask();
         }
 
-        let path = self.layout().tool_version(program);
+        let path = self.layout.tool_version(program);
         let remembered = || {
             let entry = read_json::<VersionEntry>(&path)?;
             (entry.program == fingerprint).then_some(entry.output)
@@ -40,7 +40,7 @@ impl PackageCache {
         }
 
         // Terragrunt starts many shims at once, and only one of them needs to ask.
-        let _lock = FileLock::exclusive_dir(self.layout().locks().unchecked());
+        let _lock = FileLock::exclusive_dir(self.layout.locks().unchecked());
         if let Some(output) = remembered() {
             return Some(output);
         }

@@ -28,7 +28,7 @@ impl<'u> UnpackedFiles<'u> {
     /// The unpacked files of `record`; `None` if it lists no files, or the cache is untrusted.
     pub(crate) fn new(cache: &'u PackageCache, record: &'u CacheRecord) -> Option<Self> {
         Some(Self {
-            dir: cache.layout().unpacked(record.digest),
+            dir: cache.layout.unpacked(record.digest),
             recorded: record.files.as_ref()?,
             h1: &record.contents.as_ref()?.h1_directory,
             dir_hashes: cache.dir_hashes()?,

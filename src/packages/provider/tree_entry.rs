@@ -12,19 +12,8 @@ pub(super) struct TreeEntry {
     pub(super) name: String,
     /// The path relative to the root of the search.
     pub(super) path: PathBuf,
-    file_type: FileType,
-}
-
-impl TreeEntry {
-    /// Whether the entry is a regular file, not a link.
-    pub(super) fn is_file(&self) -> bool {
-        self.file_type.is_file()
-    }
-
-    /// Whether the entry is a directory, not a link.
-    pub(super) fn is_directory(&self) -> bool {
-        self.file_type.is_dir()
-    }
+    /// The type of the entry itself, so a link is neither a file nor a directory.
+    pub(super) file_type: FileType,
 }
 
 /// The entries of `dir` below `root`, sorted by name; empty if `dir` does not exist. The root has

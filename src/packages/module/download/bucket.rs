@@ -23,6 +23,7 @@ use provender_protocols::bucket::{
     AwsProfile, BucketKind, BucketSettings, InlineCredentials, ListedObject, ObjectAddress,
     ObjectReader, has_aws_credential_variables, has_google_credentials,
 };
+use provender_protocols::git::source_errors;
 use provender_protocols::http::{AccessLevel, Client, SpecifiedBy, host_and_port};
 use provender_protocols::registry::SpecifiedModule;
 use provender_settings::{Environment, environment};
@@ -61,7 +62,7 @@ impl BucketModuleDownloader {
         environment: &Environment,
     ) -> Result<Self, ModuleDownloadError> {
         let source = &module.module;
-        let url = Url::parse(source.url()).map_err(|_| ModuleDownloadError::bad_url())?;
+        let url = Url::parse(source.url()).map_err(|_| source_errors::bad_url())?;
         let address = ObjectAddress::parse(&source.getter(), &url)?;
 
         // All customers' buckets share the hosts of Amazon and Google, so allowing such a host

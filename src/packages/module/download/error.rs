@@ -88,11 +88,6 @@ impl ModuleDownloadError {
             .into()
     }
 
-    /// The error for a source whose URL cannot be parsed.
-    pub(crate) fn bad_url() -> Self {
-        source_errors::bad_url().into()
-    }
-
     /// The error for a downloaded module that names a source on the local disk, through which it
     /// could read private files (promise 5).
     pub fn local_path_in_download() -> Self {

@@ -317,9 +317,9 @@ impl SourceUrl {
     /// Removes `archive`, `checksum` and `filename` from the query. The remaining keys are sorted
     /// and encoded again.
     fn parse(text: &str, tool: Tool) -> Result<Self, ModuleDownloadError> {
-        let mut url = Url::parse(text).map_err(|_| ModuleDownloadError::bad_url())?;
-        let mut pairs = query_pairs(url.query().unwrap_or_default())
-            .ok_or_else(ModuleDownloadError::bad_url)?;
+        let mut url = Url::parse(text).map_err(|_| source_errors::bad_url())?;
+        let mut pairs =
+            query_pairs(url.query().unwrap_or_default()).ok_or_else(source_errors::bad_url)?;
 
         let mut take = |key: &str| {
             let first = pairs.iter().find(|(name, _)| name == key).map(|(_, value)| value.clone());
@@ -345,7 +345,7 @@ fn validate_redirect(
     url: &str,
     next: SpecifiedModule,
 ) -> Result<SpecifiedModule, ModuleDownloadError> {
-    let request_url = Url::parse(url).map_err(|_| ModuleDownloadError::bad_url())?;
+    let request_url = Url::parse(url).map_err(|_| source_errors::bad_url())?;
     match next.module.redirect_refusal_reason(|to| is_safe_reference(&request_url, to)) {
         Some(reason) => {
             let target = redact_and_truncate(&next.module.to_string());

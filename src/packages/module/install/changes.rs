@@ -31,7 +31,9 @@ const MAX_NAMES: usize = 10;
 #[derive(Debug, Default)]
 pub struct ModuleChanges {
     files: FileChanges,
-    has_other_configuration: bool,
+    /// Whether a configuration file differs in a directory in which the package has a module. Plans
+    /// may write such files elsewhere, for example when they copy sources to a build directory.
+    pub(super) has_other_configuration: bool,
 }
 
 impl ModuleChanges {
@@ -65,31 +67,15 @@ impl ModuleChanges {
         self.files.changed.is_empty() && self.files.removed.is_empty()
     }
 
-    /// Whether the package is intact, and no configuration was added in any directory.
-    pub fn is_harmless(&self) -> bool {
-        self.is_package_intact() && !self.names().any(is_configuration_file)
-    }
-
-    /// Whether the installed module has files that its package lacks.
-    pub fn has_added_files(&self) -> bool {
-        !self.files.added.is_empty()
-    }
-
-    /// Whether a configuration file differs in a directory in which the package has a module. Plans
-    /// may write such files elsewhere, for example when they copy sources to a build directory.
-    pub(crate) fn has_other_configuration(&self) -> bool {
-        self.has_other_configuration
-    }
-
     /// The most serious of the changes.
     pub(super) fn difference(&self) -> ModuleDifference {
         if self.has_other_configuration {
             ModuleDifference::Configuration
         } else if !self.is_package_intact() {
             ModuleDifference::ChangedData
-        } else if !self.is_harmless() {
+        } else if self.names().any(is_configuration_file) {
             ModuleDifference::AddedSources
-        } else if self.has_added_files() {
+        } else if !self.files.added.is_empty() {
             ModuleDifference::AddedData
         } else {
             ModuleDifference::None

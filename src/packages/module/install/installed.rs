@@ -365,7 +365,7 @@ impl LockedCall<'_> {
         let from_locked = self.finder.find(&self.package, self.locked, self.call).await?;
         Ok(if from_locked.is_subset(&from_other) && !from_other.is_subset(&from_locked) {
             None
-        } else if from_other.has_other_configuration() {
+        } else if from_other.has_other_configuration {
             Some(ObservedModuleDetails::because(
                 ObservedModule::OtherPackage,
                 from_locked.to_string(),

@@ -9,7 +9,7 @@ use tokio::sync::Mutex;
 
 use provender_configuration::UnresolvedCall;
 use provender_foundation::address::{
-    Getter, GitRef, ModuleSource, RefKind, Release, RemoteModule, SourceAuthor, short_repository,
+    Getter, GitRef, ModuleSource, RefKind, Release, SourceAuthor, short_repository,
 };
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::hash::CommitId;
@@ -47,11 +47,6 @@ impl GitModule {
         let mut source = GitSource::from_remote(module).ok()?;
         source.specified_by = call.origin.into();
         Some(Self(source))
-    }
-
-    /// A repository that the user has named. Fails if its URL is not valid for git.
-    pub(super) fn from_user(module: &RemoteModule) -> Result<Self, Diagnostic> {
-        Ok(Self(GitSource::from_remote(module)?))
     }
 
     /// The tags that the resolver's mirror denies or deprecates.

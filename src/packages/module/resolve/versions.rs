@@ -9,7 +9,7 @@ use provender_foundation::address::{
 };
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::version::{ModuleVersion, Prereleases, VersionTag};
-use provender_protocols::git::TagDates;
+use provender_protocols::git::{GitSource, TagDates};
 
 use crate::module::download::ModuleDownloadError;
 use crate::module::error::ModuleInstallError;
@@ -75,7 +75,7 @@ pub async fn list_tags(
     resolver: &ModuleResolver,
     request: &RepositoryRequest,
 ) -> Result<Vec<(VersionTag, Option<Timestamp>)>, Diagnostic> {
-    let module = GitModule::from_user(&request.module)?;
+    let module = GitModule(GitSource::from_remote(&request.module)?);
     let cache = RefsCache::default();
     let mut names = cache.get(resolver, &module).await?.tag_names();
     names.retain(|name| request.tags.as_ref().is_none_or(|tags| tags.allows(name)));

@@ -296,7 +296,7 @@ impl CachedProviderFetcher<'_> {
         let digest = package.digest();
         let id = package.id();
 
-        let expected_entry = expected_entry.filter(|entry| entry.digest() == digest);
+        let expected_entry = expected_entry.filter(|entry| entry.digest == digest);
         match expected_entry {
             Some(entry) => Ok(Some(entry)),
             None => Ok(lock_entry(cache, digest, id, self.downloader.reporter).await?),

@@ -45,16 +45,11 @@ impl WorkerSlot {
     /// Releases the slot until `wait` is over, then waits for a free one.
     pub(crate) fn release_during<'a>(&'a self, wait: BoxFuture<'a, ()>) -> BoxFuture<'a, ()> {
         Box::pin(async move {
-            drop(self.replace_permit(None));
+            *self.permit.lock() = None;
             wait.await;
             let permit = Arc::clone(&self.semaphore).acquire_owned().await;
-            self.replace_permit(permit.ok());
+            *self.permit.lock() = permit.ok();
         })
-    }
-
-    fn replace_permit(&self, permit: Option<OwnedSemaphorePermit>) -> Option<OwnedSemaphorePermit> {
-        let mut held = self.permit.lock();
-        std::mem::replace(&mut held, permit)
     }
 }
 

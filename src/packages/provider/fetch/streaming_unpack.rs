@@ -105,13 +105,13 @@ impl StreamingUnpack {
 
     /// Stops reading, because the download starts over.
     pub(crate) fn cancel(&self) {
-        drop(self.take_task());
+        *self.unpack_task.lock() = None;
     }
 
     /// The contents of the finished download of `size` bytes, if they could be read.
     pub(crate) async fn finish(&self, size: u64) -> Option<StreamedContents> {
-        let mut unpack_task =
-            self.take_task().filter(|task| task.has_started.load(Ordering::Relaxed))?;
+        let task = self.unpack_task.lock().take();
+        let mut unpack_task = task.filter(|task| task.has_started.load(Ordering::Relaxed))?;
 
         // A retry may have brought a longer file, such as the same archive with a second one after
         // it. The reader would see only the first (promise 3).
@@ -121,10 +121,6 @@ impl StreamingUnpack {
 
         unpack_task.progress.mark_complete();
         (&mut unpack_task.task).await.ok().flatten()
-    }
-
-    fn take_task(&self) -> Option<UnpackTask> {
-        self.unpack_task.lock().take()
     }
 }
 

@@ -35,7 +35,7 @@ impl ProvidersDirScan {
     pub(crate) fn read(root: &ConfinedPath) -> Result<Self, DiskError> {
         let mut scan = Self::default();
         for dir in dir_entries(root, Path::new(""))? {
-            if !dir.is_directory() || MIRROR_DIRS.contains(&dir.name.as_str()) {
+            if !dir.file_type.is_dir() || MIRROR_DIRS.contains(&dir.name.as_str()) {
                 continue;
             }
 
@@ -55,7 +55,7 @@ impl ProvidersDirScan {
         dir: &TreeEntry,
     ) -> Result<(), DiskError> {
         for namespace in children(root, dir)? {
-            for ty in children(root, &namespace)?.into_iter().filter(TreeEntry::is_directory) {
+            for ty in children(root, &namespace)?.into_iter().filter(|ty| ty.file_type.is_dir()) {
                 match ProviderAddr::from_parts(host.for_display(), &namespace.name, &ty.name) {
                     Ok(addr) => self.add_provider(root, addr, &ty)?,
                     Err(_) => self.invalid_dirs.push(ty.path),
@@ -94,7 +94,7 @@ impl ProvidersDirScan {
 /// The platform of an entry in the directory of `version`, if it is a package. A mirror keeps an
 /// archive there if its version has upper-case letters.
 fn package_platform(entry: &TreeEntry, version: &Version, ty: &str) -> Option<Platform> {
-    if !entry.is_file() {
+    if !entry.file_type.is_file() {
         return entry.name.parse().ok();
     }
 
@@ -107,7 +107,7 @@ fn package_platform(entry: &TreeEntry, version: &Version, ty: &str) -> Option<Pl
 
 /// The entries of `dir`; none if it is not a real directory, or if another process has moved it.
 fn children(root: &ConfinedPath, dir: &TreeEntry) -> Result<Vec<TreeEntry>, DiskError> {
-    if !dir.is_directory() {
+    if !dir.file_type.is_dir() {
         return Ok(Vec::new());
     }
 

@@ -201,7 +201,7 @@ fn list_provider_packages(
     let mut packages = Vec::new();
     for entry in dir_entries(root, dir)? {
         let path = root.unchecked().join(&entry.path);
-        if entry.is_directory() {
+        if entry.file_type.is_dir() {
             if let Ok(version) = entry.name.parse::<Version>() {
                 packages.extend(list_version_packages(root, &entry.path, &version)?);
             }
@@ -242,7 +242,7 @@ fn matching_dirs(
     is_match: impl Fn(&str) -> bool,
 ) -> Result<Vec<TreeEntry>, DiskError> {
     let mut entries = dir_entries(root, dir)?;
-    entries.retain(|entry| is_match(&entry.name) && entry.is_directory());
+    entries.retain(|entry| is_match(&entry.name) && entry.file_type.is_dir());
     Ok(entries)
 }
 

@@ -77,7 +77,7 @@ impl CachedVerification {
     /// Whether to store this result instead of `old`. A weaker trust source never replaces a
     /// stronger one.
     pub(crate) fn replaces(&self, old: &Self) -> bool {
-        !self.published.trust_source.is_weaker_than(&old.published.trust_source)
+        self.published.trust_source.strength() >= old.published.trust_source.strength()
     }
 }
 

@@ -79,11 +79,7 @@ pub struct SignerIdentity {
 }
 
 impl TrustSource {
-    pub(crate) fn is_weaker_than(&self, other: &Self) -> bool {
-        self.strength() < other.strength()
-    }
-
-    fn strength(&self) -> u8 {
+    pub(super) fn strength(&self) -> u8 {
         match self {
             Self::Mirror | Self::MirrorChecksums => 0,
             Self::MirrorKey(_) => 1,

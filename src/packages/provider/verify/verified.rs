@@ -119,11 +119,6 @@ impl VerifiedPackage {
         std::iter::once(zh).chain(self.h1_zip.get().cloned()).collect()
     }
 
-    /// The `h1:` hash of the archive, computed on first use.
-    pub(crate) fn h1_zip(&self) -> Result<&PackageHash, ArchiveError> {
-        get_or_compute_h1(&self.h1_zip, self.path())
-    }
-
     /// [`inspect`]s the archive, unless that was done during the download, and keeps its hashes.
     pub fn inspect(&self) -> Result<PackageContents, ArchiveError> {
         let contents = match &self.streamed {
@@ -168,7 +163,7 @@ impl VerifiedPackage {
             return Ok(LockMatch::NothingToCompare);
         }
 
-        let h1 = self.h1_zip()?;
+        let h1 = get_or_compute_h1(&self.h1_zip, self.path())?;
         if locked.contains(h1) {
             return Ok(LockMatch::Matches);
         }
