@@ -656,7 +656,9 @@ impl TreeInstaller<'_, '_> {
 
         self.tree.records.write(self.modules_dir).await;
         if self.modules_dir.is_outdated(&self.tree.manifest, &self.manifest) {
-            self.modules_dir.write_manifest(&self.manifest).await?;
+            let modules_dir = self.modules_dir.clone();
+            let manifest = self.manifest.clone();
+            run_blocking(move || modules_dir.write_manifest(&manifest)).await?;
         }
         Ok(())
     }

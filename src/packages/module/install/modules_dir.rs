@@ -294,11 +294,7 @@ impl ModulesDir {
     pub fn uninstall(&self, key: &str) -> Result<(), Diagnostic> {
         let mut manifest = self.read_manifest(self.tool)?;
         manifest.remove(key);
-        fs::write_atomically(
-            &self.manifest_path(),
-            manifest.render().as_bytes(),
-            Durability::Synced,
-        )?;
+        self.write_manifest(&manifest)?;
 
         if Path::new(key).file_name().is_some_and(|name| name == key)
             && key != MODULES_MANIFEST_NAME
@@ -316,11 +312,7 @@ impl ModulesDir {
         {
             return Ok(());
         }
-        fs::write_atomically(
-            &self.manifest_path(),
-            ModulesManifest::default().render().as_bytes(),
-            Durability::Synced,
-        )
+        self.write_manifest(&ModulesManifest::default())
     }
 
     /// Whether the module manifest has to be written. A root module without calls gets none, as
@@ -330,15 +322,10 @@ impl ModulesDir {
         has_calls && (before != after || !self.manifest_path().unchecked().is_file())
     }
 
-    pub(crate) async fn write_manifest(
-        &self,
-        manifest: &ModulesManifest,
-    ) -> Result<(), Diagnostic> {
-        let path = self.manifest_path();
+    /// Blocks the thread.
+    pub(crate) fn write_manifest(&self, manifest: &ModulesManifest) -> Result<(), DiskError> {
         let text = manifest.render();
-        run_blocking(move || fs::write_atomically(&path, text.as_bytes(), Durability::Synced))
-            .await?;
-        Ok(())
+        fs::write_atomically(&self.manifest_path(), text.as_bytes(), Durability::Synced)
     }
 }
 
