@@ -30,13 +30,11 @@ impl RunCache {
     pub(crate) fn new(
         options: &RunOptions<'_>,
         environment: &Environment,
-        dir: &Path,
-        working_dir: &Path,
         checkout: &UntrustedDirs,
     ) -> Result<Self, Diagnostic> {
         let variable = environment.non_empty(environment::PROVENDER_CACHE_DIR);
-        let from_option = options.cache_dir.map(|path| dir.join(path));
-        let explicit = from_option.or_else(|| variable.map(|path| working_dir.join(path)));
+        let from_option = options.cache_dir.map(|path| options.dir().join(path));
+        let explicit = from_option.or_else(|| variable.map(|path| options.working_dir.join(path)));
         let is_explicit = explicit.is_some();
 
         let cache_dir = explicit.or_else(|| default_cache_dir(environment));
@@ -47,13 +45,12 @@ impl RunCache {
         // cache's writes.
         let cache_dir = cache_dir.filter(|dir| !is_in_checkout || !dir.is_symlink());
 
-        let link_mode = link_mode(options, environment)?;
         Ok(Self {
             dir: cache_dir,
             is_in_checkout,
             is_explicit,
             is_disabled: options.no_cache,
-            link_mode,
+            link_mode: link_mode(options, environment)?,
             writable: OnceCell::new(),
         })
     }

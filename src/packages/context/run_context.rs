@@ -92,7 +92,7 @@ impl<'e> RunContext<'e> {
             return Err(not_a_directory(&dir));
         }
 
-        let settings = Settings::new(options, environment, &dir, working_dir.to_owned())?;
+        let settings = Settings::new(options, environment)?;
         let choice = settings.tool_for(&options.root_dir(&dir))?;
         choice.log_cause();
 
@@ -116,7 +116,7 @@ impl<'e> RunContext<'e> {
             project: settings.project_files.for_run().clone(),
             mirror_rule_files: settings.project_files.for_run().clone(),
             backend_host: None,
-            cache: RunCache::new(options, environment, &dir, working_dir, &settings.checkout)?,
+            cache: RunCache::new(options, environment, &settings.checkout)?,
             cache_dirs: OnceLock::new(),
             shared: Arc::new(shared),
             dir,

@@ -119,20 +119,19 @@ pub struct Settings {
 }
 
 impl Settings {
-    /// Resolves the settings. `dir` is `--chdir`. Fails if a `--var-file` is missing, or if an
-    /// option, a project file or a `PROVENDER_*` variable is invalid.
+    /// Resolves the settings. Fails if a `--var-file` is missing, or if an option, a project file or
+    /// a `PROVENDER_*` variable is invalid.
     pub(super) fn new(
         options: &RunOptions<'_>,
         environment: &Environment,
-        dir: &Path,
-        working_dir: PathBuf,
     ) -> Result<Self, Diagnostic> {
+        let dir = &options.dir();
         let home = home_dir(environment);
 
         let project_files = if options.ignores_project_file {
             ProjectFiles::default()
         } else {
-            project_files(options, environment, dir, &working_dir)?
+            project_files(options, environment)?
         };
         let project = project_files.for_run();
 
@@ -140,7 +139,7 @@ impl Settings {
 
         let root = options.root_dir(dir);
         let roots: Vec<PathBuf> = options.roots.iter().map(|root| dir.join(root)).collect();
-        let mut working_dirs: Vec<&Path> = vec![dir, &working_dir, &root];
+        let mut working_dirs: Vec<&Path> = vec![dir, options.working_dir, &root];
         working_dirs.extend(roots.iter().map(PathBuf::as_path));
 
         Ok(Self {
@@ -160,7 +159,7 @@ impl Settings {
                 texts => Some(parse_platforms(texts)?),
             },
             source,
-            mirror_variable: SourceOption::from_environment(environment, &working_dir),
+            mirror_variable: SourceOption::from_environment(environment, options.working_dir),
             min_age: if options.ignores_project_file {
                 None
             } else {
@@ -177,7 +176,7 @@ impl Settings {
             allowed_hosts: options.allowed_hosts.iter().cloned().collect(),
             project_files,
             roots,
-            working_dir,
+            working_dir: options.working_dir.to_owned(),
         })
     }
 
@@ -251,15 +250,14 @@ impl Settings {
 fn project_files(
     options: &RunOptions<'_>,
     environment: &Environment,
-    dir: &Path,
-    working_dir: &Path,
 ) -> Result<ProjectFiles, Diagnostic> {
+    let dir = options.dir();
     let home = home_dir(environment);
 
     match (options.config, environment.non_empty(environment::PROVENDER_CONFIG)) {
         (Some(path), _) => ProjectFiles::named(dir.join(path), home.as_deref()),
-        (None, Some(path)) => ProjectFiles::named(working_dir.join(path), home.as_deref()),
-        (None, None) => discover_project_files(&options.start, dir, environment),
+        (None, Some(path)) => ProjectFiles::named(options.working_dir.join(path), home.as_deref()),
+        (None, None) => discover_project_files(&options.start, &dir, environment),
     }
 }
 
