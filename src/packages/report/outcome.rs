@@ -134,7 +134,8 @@ pub struct PolicyOutcome {
 }
 
 /// What the rules of a project file decided for a version in a mirror.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "snake_case")]
 pub enum PolicyDecision {
     Denied,
     HeldBack,
@@ -143,17 +144,4 @@ pub enum PolicyDecision {
     Allowed,
     /// The version number is taken, because a release was published under it in another mirror.
     Reserved,
-}
-
-impl PolicyDecision {
-    /// The word in JSON output.
-    pub(crate) fn name(self) -> &'static str {
-        match self {
-            Self::Denied => "denied",
-            Self::HeldBack => "held_back",
-            Self::Deprecated => "deprecated",
-            Self::Allowed => "allowed",
-            Self::Reserved => "reserved",
-        }
-    }
 }

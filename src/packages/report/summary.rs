@@ -13,7 +13,8 @@ use provender_protocols::signature::Verdict;
 
 use crate::report::module_outcome::ModuleOutcome;
 use crate::report::outcome::{
-    Action, MatchedReleases, PackageOutcome, PolicyOutcome, Releases, deny_hint, is_broken_release,
+    Action, MatchedReleases, PackageOutcome, PolicyDecision, PolicyOutcome, Releases, deny_hint,
+    is_broken_release,
 };
 
 /// The packages of one or more summaries, and their totals.
@@ -181,14 +182,15 @@ struct PolicyRow {
     address: String,
     version: String,
     /// `denied`, `held_back`, `allowed` or `reserved`.
-    decision: &'static str,
+    #[schemars(with = "String")]
+    decision: PolicyDecision,
     message: String,
 }
 
 impl PolicyRow {
     fn new(outcome: &PolicyOutcome) -> Self {
         let PolicyOutcome { address, version, decision, description } = outcome.clone();
-        Self { address, version, decision: decision.name(), message: description }
+        Self { address, version, decision, message: description }
     }
 }
 
