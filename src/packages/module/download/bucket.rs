@@ -173,23 +173,17 @@ impl BucketCredentials {
         access: AccessLevel,
         environment: &Environment,
     ) -> Result<Self, Diagnostic> {
-        Ok(match (access, specified_by, &address.credentials) {
-            (AccessLevel::Full, SpecifiedBy::User, Some(credentials)) => {
-                Self::Inline(credentials.clone())
-            }
-            (AccessLevel::Full, _, _) => Self::Any,
-            (AccessLevel::HostCredentials, _, _)
-                if has_credentials(address, environment).await? =>
-            {
+        Ok(match access {
+            AccessLevel::Full => match (specified_by, &address.credentials) {
+                (SpecifiedBy::User, Some(credentials)) => Self::Inline(credentials.clone()),
+                (_, _) => Self::Any,
+            },
+            AccessLevel::HostCredentials if has_credentials(address, environment).await? => {
                 Self::Environment
             }
-            (
-                AccessLevel::HostCredentials
-                | AccessLevel::PrivateNetwork
-                | AccessLevel::PublicNetwork,
-                _,
-                _,
-            ) => Self::None,
+            AccessLevel::HostCredentials
+            | AccessLevel::PrivateNetwork
+            | AccessLevel::PublicNetwork => Self::None,
         })
     }
 

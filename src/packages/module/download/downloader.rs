@@ -166,36 +166,31 @@ impl ModuleDownloader {
         dest: &ConfinedPath,
     ) -> Result<ModuleDownload, ModuleDownloadError> {
         let source = &module.module;
-        match source.getter() {
+        let digest = match source.getter() {
             Getter::Http | Getter::Https | Getter::S3 | Getter::Gcs => {
-                let digest =
-                    self.archive_downloader(module).await?.fetch(source.url(), dest).await?;
-                Ok(ModuleDownload::Files(PackageIdentity::Archive(digest)))
+                self.archive_downloader(module).await?.fetch(source.url(), dest).await?
             }
             Getter::Oci => {
                 let registry = self.oci.as_ref().ok_or(ModuleDownloadError::Offline)?;
                 let registry = registry.specified_by(module.specified_by);
-                let digest = oci::fetch(&registry, source.url(), dest, self.limits).await?;
-                Ok(ModuleDownload::Files(PackageIdentity::Archive(digest)))
+                oci::fetch(&registry, source.url(), dest, self.limits).await?
             }
             Getter::Git => {
                 let source = GitSource::from_module(module)?.with_locked(locked);
-                Ok(ModuleDownload::Checkout(
-                    self.git.fetch_module(source, dest, self.limits).await?,
-                ))
+                let checkout = self.git.fetch_module(source, dest, self.limits).await?;
+                return Ok(ModuleDownload::Checkout(checkout));
             }
             Getter::File => match file::resolve_file_url(source.url(), self.tool)? {
-                LocalModule::Directory(dir) => Ok(ModuleDownload::Symlink(dir)),
+                LocalModule::Directory(dir) => return Ok(ModuleDownload::Symlink(dir)),
                 LocalModule::Archive(archive) => {
                     let dest = dest.to_owned();
                     let limits = self.limits;
-                    let digest =
-                        run_blocking(move || file::unpack(&archive, &dest, limits)).await?;
-                    Ok(ModuleDownload::Files(PackageIdentity::Archive(digest)))
+                    run_blocking(move || file::unpack(&archive, &dest, limits)).await?
                 }
             },
-            getter @ (Getter::Hg | Getter::Unknown(_)) => Err(unsupported_getter(&getter)),
-        }
+            getter @ (Getter::Hg | Getter::Unknown(_)) => return Err(unsupported_getter(&getter)),
+        };
+        Ok(ModuleDownload::Files(PackageIdentity::Archive(digest)))
     }
 
     /// Fetches an archive whose content determines its format (facts/modules 2.4).
@@ -257,9 +252,8 @@ impl ModuleDownloader {
     ) -> Result<HttpModuleDownloader, ModuleDownloadError> {
         let mut downloader = self.http_downloader(module.specified_by)?;
         if matches!(module.module.getter(), Getter::S3 | Getter::Gcs) {
-            downloader.bucket = Some(
-                BucketModuleDownloader::open(module, &downloader.http, &self.environment).await?,
-            );
+            let bucket = BucketModuleDownloader::open(module, &downloader.http, &self.environment);
+            downloader.bucket = Some(bucket.await?);
         }
 
         Ok(downloader)

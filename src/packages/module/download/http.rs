@@ -34,7 +34,7 @@ use crate::module::download::bucket::BucketModuleDownloader;
 use crate::module::download::error::ModuleDownloadError;
 
 /// The maximum size of an archive.
-const MAX_ARCHIVE_SIZE: u64 = 2 << 30;
+pub(super) const MAX_ARCHIVE_SIZE: u64 = 2 << 30;
 /// How many bytes of an HTML page are searched for the `terraform-get` meta element.
 const MAX_PAGE_SIZE: u64 = 1 << 20;
 /// The maximum size of a checksum file.

@@ -1,7 +1,7 @@
 //! Module packages from OCI registries, which only OpenTofu supports:
 //! `oci://REGISTRY/REPOSITORY[?tag=TAG|?digest=DIGEST]` (facts/providers 10.10).
 
-use provender_foundation::address::{OciRepository, query_pairs, split_query};
+use provender_foundation::address::{OciRepository, query_pairs, split_query, version_to_tag};
 use provender_foundation::archive::{ModuleFormat, ModuleLimits, unpack_module};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{ConfinedPath, TempFile};
@@ -10,12 +10,10 @@ use provender_foundation::task::run_blocking;
 use provender_protocols::oci::{ArtifactType, OciClient, OciManifest, PulledManifest};
 
 use crate::module::download::error::ModuleDownloadError;
+use crate::module::download::http::MAX_ARCHIVE_SIZE;
 
 /// What OpenTofu requires of the manifest of a module package.
 const PACKAGE_HINT: &str = "a module needs the artifact type `application/vnd.opentofu.modulepkg`, and exactly one layer of the media type `archive/zip`";
-
-/// The maximum size of an archive.
-const MAX_ARCHIVE_SIZE: u64 = 2 << 30;
 
 /// The tag or digest in a source.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -85,12 +83,9 @@ fn parse(url: &str) -> Result<(OciRepository, Reference), Diagnostic> {
     Ok((repository, reference))
 }
 
+/// Whether `text` is a valid tag as it is written.
 fn is_tag(text: &str) -> bool {
-    let is_tag_char = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
-    !text.is_empty()
-        && text.len() <= 128
-        && text.chars().all(is_tag_char)
-        && !text.starts_with(['.', '-'])
+    version_to_tag(text).is_ok_and(|tag| tag == text)
 }
 
 fn bad_source() -> Diagnostic {
