@@ -54,13 +54,6 @@ impl GcCandidate {
         }
     }
 
-    fn module_bytes(&self) -> u64 {
-        match self {
-            Self::Archive(_) => 0,
-            Self::Module(module) => module.bytes,
-        }
-    }
-
     /// The time of the last use. If it is unknown, that counts as long ago.
     fn last_used(&self) -> SystemTime {
         let last_used = match self {
@@ -193,6 +186,7 @@ fn evict(
     contents: &mut CacheContents,
     request: &CacheGcRequest,
 ) -> Result<CacheContents, CacheError> {
+    let mut module_bytes: u64 = contents.modules.iter().map(|module| module.bytes).sum();
     let archives = contents.archives.drain(..).map(GcCandidate::Archive);
     let modules = contents.modules.drain(..).map(GcCandidate::Module);
     let mut entries: Vec<GcCandidate> = archives.chain(modules).collect();
@@ -200,7 +194,6 @@ fn evict(
     entries.sort_by_key(GcCandidate::last_used);
 
     let mut bytes: u64 = entries.iter().map(GcCandidate::bytes).sum();
-    let mut module_bytes: u64 = entries.iter().map(GcCandidate::module_bytes).sum();
     let mut removed = CacheContents::default();
     for entry in entries {
         let is_old = request.unused_for.is_some_and(|limit| {
@@ -213,7 +206,7 @@ fn evict(
 
         if (is_old || is_over_limit) && entry.remove(cache, request.write_mode)? {
             bytes -= entry.bytes();
-            module_bytes -= entry.module_bytes();
+            module_bytes -= if is_module { entry.bytes() } else { 0 };
             entry.add_to(&mut removed);
         } else {
             entry.add_to(contents);

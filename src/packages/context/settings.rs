@@ -139,7 +139,7 @@ impl Settings {
 
         let root = options.root_dir(dir);
         let roots: Vec<PathBuf> = options.roots.iter().map(|root| dir.join(root)).collect();
-        let mut working_dirs: Vec<&Path> = vec![dir, options.working_dir, &root];
+        let mut working_dirs: Vec<&Path> = vec![dir.as_path(), options.working_dir, &root];
         working_dirs.extend(roots.iter().map(PathBuf::as_path));
 
         Ok(Self {

@@ -167,11 +167,8 @@ impl ModulesDir {
         dir: &str,
         subdir: &PackageSubdir,
     ) -> Option<PathBuf> {
-        if self.is_in_own_package(key, dir) {
-            if dir != self.manifest_dir(key, subdir) {
-                return None;
-            }
-            return Some(self.package_dir(key).unchecked().to_owned());
+        if let Some(package) = self.own_package(key, dir) {
+            return (dir == self.manifest_dir(key, subdir)).then_some(package);
         }
 
         let package = if subdir.is_root() {

@@ -271,9 +271,7 @@ fn may_be_directory(module: &RemoteModule) -> bool {
     let archive = archive.map(|(_, value)| value.as_str());
 
     // The tools know different archive extensions.
-    [Tool::Terraform, Tool::Tofu]
-        .iter()
-        .any(|tool| UrlFormat::detect(path, archive, *tool) == UrlFormat::None)
+    Tool::ALL.into_iter().any(|tool| UrlFormat::detect(path, archive, tool) == UrlFormat::None)
 }
 
 /// The entry `locked` as a call of `source` would have it; `None` if `source` has another pin.

@@ -134,13 +134,10 @@ impl ModuleResolver {
 
         // Ask the rules without any tags first, so that a source that is denied whatever its tags are
         // is refused before any request to its origin.
-        let (untagged, mirror) = match &named {
-            Release::Git(named) => {
-                (Release::Git(named.with_tags(None)), git.as_ref().and(self.mirror_for(&package)))
-            }
-            Release::Archive(_) | Release::Provider(..) | Release::Module(..) => {
-                (named.clone(), self.mirror_for(&package))
-            }
+        let (untagged, mirror) = if let Release::Git(named) = &named {
+            (Release::Git(named.with_tags(None)), git.as_ref().and(self.mirror_for(&package)))
+        } else {
+            (named.clone(), self.mirror_for(&package))
         };
         let source = match &git {
             Some(git) => CatalogSource::Repository(git.source()),

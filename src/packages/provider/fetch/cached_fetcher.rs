@@ -294,13 +294,10 @@ impl CachedProviderFetcher<'_> {
         package: &VerifiedPackage,
     ) -> Result<Option<Arc<CacheEntry>>, PackageError> {
         let digest = package.digest();
-        let id = package.id();
-
-        let expected_entry = expected_entry.filter(|entry| entry.digest == digest);
-        match expected_entry {
-            Some(entry) => Ok(Some(entry)),
-            None => Ok(lock_entry(cache, digest, id, self.downloader.reporter).await?),
+        if let Some(entry) = expected_entry.filter(|entry| entry.digest == digest) {
+            return Ok(Some(entry));
         }
+        Ok(lock_entry(cache, digest, package.id(), self.downloader.reporter).await?)
     }
 }
 

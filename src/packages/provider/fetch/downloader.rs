@@ -233,8 +233,7 @@ impl ProviderDownloader<'_> {
         if let Verdict::Signed { key_id, expired: true } = verdict
             && self.expired_keys == ExpiredKeyPolicy::Warn
         {
-            let text = format!("{id} is signed by key `{key_id}`, which has expired");
-            tracing::warn!("{text}");
+            tracing::warn!("{id} is signed by key `{key_id}`, which has expired");
         }
 
         Ok(())
@@ -479,6 +478,5 @@ pub fn tolerate_cache_error<T>(result: Result<T, CacheError>) -> Result<Option<T
 
 /// Warns that a cache is not used for a package.
 pub fn warn_cache_unusable(cache: &str, error: &dyn std::error::Error) {
-    let text = with_causes(error);
-    tracing::warn!("continuing without the {cache}: {text}");
+    tracing::warn!("continuing without the {cache}: {}", with_causes(error));
 }

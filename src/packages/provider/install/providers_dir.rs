@@ -313,13 +313,10 @@ impl ProvidersDir {
         cached: Option<CachedPackage>,
         entry: Arc<CacheEntry>,
     ) -> Result<StagedPackage, CacheError> {
-        match cached {
-            None => self.stage(package),
-            Some(cached) => {
-                let content = StagedContent::Cached { files: cached.unpacked, _entry: entry };
-                Ok(self.staged_package(package.id(), cached.h1_directory, content))
-            }
-        }
+        let Some(cached) = cached else { return self.stage(package) };
+
+        let content = StagedContent::Cached { files: cached.unpacked, _entry: entry };
+        Ok(self.staged_package(package.id(), cached.h1_directory, content))
     }
 
     /// Installs package `id` as hard links to its files in another root module. `false` if none has

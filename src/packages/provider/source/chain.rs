@@ -168,8 +168,7 @@ impl MergedVersions {
             self.diagnostics.mirror.as_ref().and(available.mirror_location.clone());
 
         for entry in &available.versions {
-            let existing = self.versions.get_mut(&entry.version);
-            let Some(existing) = existing else {
+            let Some(existing) = self.versions.get_mut(&entry.version) else {
                 self.versions.insert(entry.version.clone(), entry.clone());
                 continue;
             };
@@ -194,8 +193,7 @@ impl MergedVersions {
         self.diagnostics.unlisted.extend(available.unlisted.clone());
         self.diagnostics.pruned.extend(available.pruned.iter().cloned());
         self.diagnostics.warning_count += available.warning_count;
-        let unparsable = available.unparsable.iter().cloned();
-        self.diagnostics.unparsable.extend(unparsable);
+        self.diagnostics.unparsable.extend(available.unparsable.iter().cloned());
         self.diagnostics.unparsable_count += available.unparsable_count;
     }
 
