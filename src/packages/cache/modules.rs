@@ -283,40 +283,7 @@ impl ModuleCache {
     fn lock(&self, digest: Sha256Digest) -> Result<FileLock, CacheError> {
         Ok(FileLock::exclusive(&self.cache.layout.lock(digest), warn_about_waiting)?)
     }
-}
 
-fn warn_about_waiting() {
-    notice!("waiting for another process that uses the package cache");
-}
-
-/// The SHA-256 of a module source's text. The text itself may have secrets (promise 5).
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct ModuleCacheKey(Sha256Digest);
-
-impl ModuleCacheKey {
-    /// The key for a source's exact text, including secrets.
-    pub(crate) fn from_source(source: &str) -> Self {
-        Self(Sha256Digest::compute(source.as_bytes()))
-    }
-
-    /// The digest of the source's text.
-    pub(crate) fn digest(self) -> Sha256Digest {
-        self.0
-    }
-}
-
-/// Maps a module source and a commit or archive digest to the cached directory tree with its files.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct ModulePointer {
-    key: ModuleCacheKey,
-    pub(crate) identity: PackageIdentity,
-    tree: Sha256Digest,
-    /// The modes in an archive. Older releases have not recorded them.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) modes: Option<FileModes>,
-}
-
-impl ModuleCache {
     /// The package `identity` of a source, if it is cached. Does not check its files. Blocks the
     /// thread.
     pub(crate) fn find(
@@ -391,4 +358,35 @@ impl ModuleCache {
         let name = mirror.map_or("latest".to_owned(), |mirror| mirror.to_string());
         self.cache.layout.module_sources().join(format!("{}.{name}", key.0))
     }
+}
+
+fn warn_about_waiting() {
+    notice!("waiting for another process that uses the package cache");
+}
+
+/// The SHA-256 of a module source's text. The text itself may have secrets (promise 5).
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct ModuleCacheKey(Sha256Digest);
+
+impl ModuleCacheKey {
+    /// The key for a source's exact text, including secrets.
+    pub(crate) fn from_source(source: &str) -> Self {
+        Self(Sha256Digest::compute(source.as_bytes()))
+    }
+
+    /// The digest of the source's text.
+    pub(crate) fn digest(self) -> Sha256Digest {
+        self.0
+    }
+}
+
+/// Maps a module source and a commit or archive digest to the cached directory tree with its files.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct ModulePointer {
+    key: ModuleCacheKey,
+    pub(crate) identity: PackageIdentity,
+    tree: Sha256Digest,
+    /// The modes in an archive. Older releases have not recorded them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) modes: Option<FileModes>,
 }

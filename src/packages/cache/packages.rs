@@ -320,34 +320,7 @@ impl PackageCache {
             last_used: self.last_used(digest),
         }
     }
-}
 
-fn create_layout(layout: &CacheLayout) -> Result<(), DiskError> {
-    layout.subdirs().iter().try_for_each(|dir| fs::create_private_dir_all(dir.unchecked()))?;
-
-    let tag = layout.root.join(CACHEDIR_TAG_NAME);
-    if tag.unchecked().exists() {
-        Ok(())
-    } else {
-        fs::write_atomically(&tag, CACHEDIR_TAG, Durability::Unsynced)
-    }
-}
-
-fn is_world_writable(layout: &CacheLayout) -> bool {
-    fs::is_world_writable(&layout.dir)
-        || fs::is_world_writable(layout.root.unchecked())
-        || layout.subdirs().iter().any(|part| fs::is_world_writable(part.unchecked()))
-}
-
-/// The packages that this run has marked as used, so that each is marked once. Thousands of root
-/// modules may keep the same ones.
-#[derive(Debug, Default)]
-pub(crate) struct PackagesInUse {
-    pub(super) providers: BTreeSet<PackageId>,
-    pub(super) modules: BTreeSet<(ModuleSource, Option<ModuleVersion>, Option<PackageIdentity>)>,
-}
-
-impl PackageCache {
     /// The known contents of all cached archives of package `id`. Blocks the thread.
     fn known_contents(&self, id: &PackageId) -> Result<Vec<ContentHashes>, CacheError> {
         let digests = self.archive_digests(id)?.into_iter();
@@ -395,4 +368,29 @@ impl PackageCache {
     pub fn hash_installed_dir(&self, dir: &Path) -> Option<PackageHash> {
         self.dir_hashes()?.hash_dir(dir)
     }
+}
+
+fn create_layout(layout: &CacheLayout) -> Result<(), DiskError> {
+    layout.subdirs().iter().try_for_each(|dir| fs::create_private_dir_all(dir.unchecked()))?;
+
+    let tag = layout.root.join(CACHEDIR_TAG_NAME);
+    if tag.unchecked().exists() {
+        Ok(())
+    } else {
+        fs::write_atomically(&tag, CACHEDIR_TAG, Durability::Unsynced)
+    }
+}
+
+fn is_world_writable(layout: &CacheLayout) -> bool {
+    fs::is_world_writable(&layout.dir)
+        || fs::is_world_writable(layout.root.unchecked())
+        || layout.subdirs().iter().any(|part| fs::is_world_writable(part.unchecked()))
+}
+
+/// The packages that this run has marked as used, so that each is marked once. Thousands of root
+/// modules may keep the same ones.
+#[derive(Debug, Default)]
+pub(crate) struct PackagesInUse {
+    pub(super) providers: BTreeSet<PackageId>,
+    pub(super) modules: BTreeSet<(ModuleSource, Option<ModuleVersion>, Option<PackageIdentity>)>,
 }

@@ -67,6 +67,42 @@ impl RunContext<'_> {
             RetryPolicy::for_discovery(&self.settings.retry),
         )
     }
+
+    /// The registry tokens from `TF_TOKEN_*` variables, the CLI configuration and its credentials
+    /// helper.
+    ///
+    /// Fails like [`Self::http_client`].
+    pub fn credentials(&self, config: &CliConfig) -> Result<Credentials, Diagnostic> {
+        Ok(self.credentials_paths().credentials(self.environment, config, &self.http_client()?))
+    }
+
+    /// Reads the CLI configuration and prints its warnings.
+    ///
+    /// Fails if that configuration is not understood, or the HTTP client cannot be built.
+    pub fn auth_session(&self) -> Result<AuthSession, Diagnostic> {
+        let config = self.cli_config();
+        let home = home_dir(self.environment);
+        let edited = credentials_file(self.tool, self.environment, home.as_deref());
+        config.report_problems(edited.as_deref())?;
+
+        let http = self.http_client()?;
+        let discovery = self.discovery(self.tool, &http, &config, Credentials::default());
+
+        Ok(AuthSession {
+            tool: self.tool,
+            config,
+            paths: self.credentials_paths(),
+            http,
+            discovery,
+            environment: self.environment.clone(),
+            working_dir: self.settings.working_dir.clone(),
+            is_online: self.is_online(),
+        })
+    }
+
+    fn credentials_paths(&self) -> CredentialsPaths {
+        CredentialsPaths::new(self.tool, self.environment, &self.settings.checkout)
+    }
 }
 
 /// A client that only variables configure, for the credentials helper, which has no options.
@@ -128,42 +164,4 @@ fn proxies(environment: &Environment) -> Proxies {
 
 fn login_from_netrc(entry: NetrcEntry) -> BasicCredentials {
     BasicCredentials { host: entry.machine, username: entry.login, password: entry.password }
-}
-
-impl RunContext<'_> {
-    /// The registry tokens from `TF_TOKEN_*` variables, the CLI configuration and its credentials
-    /// helper.
-    ///
-    /// Fails like [`Self::http_client`].
-    pub fn credentials(&self, config: &CliConfig) -> Result<Credentials, Diagnostic> {
-        Ok(self.credentials_paths().credentials(self.environment, config, &self.http_client()?))
-    }
-
-    /// Reads the CLI configuration and prints its warnings.
-    ///
-    /// Fails if that configuration is not understood, or the HTTP client cannot be built.
-    pub fn auth_session(&self) -> Result<AuthSession, Diagnostic> {
-        let config = self.cli_config();
-        let home = home_dir(self.environment);
-        let edited = credentials_file(self.tool, self.environment, home.as_deref());
-        config.report_problems(edited.as_deref())?;
-
-        let http = self.http_client()?;
-        let discovery = self.discovery(self.tool, &http, &config, Credentials::default());
-
-        Ok(AuthSession {
-            tool: self.tool,
-            config,
-            paths: self.credentials_paths(),
-            http,
-            discovery,
-            environment: self.environment.clone(),
-            working_dir: self.settings.working_dir.clone(),
-            is_online: self.is_online(),
-        })
-    }
-
-    fn credentials_paths(&self) -> CredentialsPaths {
-        CredentialsPaths::new(self.tool, self.environment, &self.settings.checkout)
-    }
 }

@@ -193,29 +193,7 @@ ErrorKind::Usage.error("no mirror is specified").hint(format!(
         };
         ResolvedPath::resolve(mirror).is_ok_and(is_inside)
     }
-}
 
-/// Resolves a `--mirror` directory against `base`, for a process that runs elsewhere. A URL is
-/// returned unchanged.
-pub fn resolve_mirror(base: &Path, text: &str) -> String {
-    match MirrorLocation::parse(text, base) {
-        Ok(MirrorLocation::Dir(dir)) => dir.display().to_string(),
-        Ok(_) | Err(_) => text.to_owned(),
-    }
-}
-
-fn is_same_mirror(one: &MirrorLocation, other: &MirrorLocation) -> bool {
-    match (one, other) {
-        (MirrorLocation::Dir(one), MirrorLocation::Dir(other)) => is_same_dir(one, other),
-        (_, _) => one == other,
-    }
-}
-
-fn resolve(path: &Path) -> PathBuf {
-    ResolvedPath::resolve(path).map_or_else(|_| path.to_owned(), |resolved| resolved.target)
-}
-
-impl RunContext<'_> {
     /// A copy of the context in which the mirror of `PROVENDER_MIRROR`, or of a project file that
     /// the user has named outside the checkout, counts like `--mirror`.
     ///
@@ -266,4 +244,24 @@ impl RunContext<'_> {
         context.settings = Arc::new(settings);
         context
     }
+}
+
+/// Resolves a `--mirror` directory against `base`, for a process that runs elsewhere. A URL is
+/// returned unchanged.
+pub fn resolve_mirror(base: &Path, text: &str) -> String {
+    match MirrorLocation::parse(text, base) {
+        Ok(MirrorLocation::Dir(dir)) => dir.display().to_string(),
+        Ok(_) | Err(_) => text.to_owned(),
+    }
+}
+
+fn is_same_mirror(one: &MirrorLocation, other: &MirrorLocation) -> bool {
+    match (one, other) {
+        (MirrorLocation::Dir(one), MirrorLocation::Dir(other)) => is_same_dir(one, other),
+        (_, _) => one == other,
+    }
+}
+
+fn resolve(path: &Path) -> PathBuf {
+    ResolvedPath::resolve(path).map_or_else(|_| path.to_owned(), |resolved| resolved.target)
 }

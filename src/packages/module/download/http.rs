@@ -18,8 +18,7 @@ use provender_foundation::archive::{
     ChecksumSource, ModuleChecksum, ModuleFormat, ModuleLimits, UrlFormat, unpack_module,
 };
 use provender_foundation::diagnostic::ErrorKind;
-use provender_foundation::fs;
-use provender_foundation::fs::{ConfinedPath, DiskError, TempFile};
+use provender_foundation::fs::{self, ConfinedPath, DiskError, TempFile};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::secret::{RedactedUrl, Secret, excerpt, redact_url};
 use provender_foundation::task::{WaitGuard, run_blocking};

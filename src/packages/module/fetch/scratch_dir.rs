@@ -8,8 +8,7 @@ use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
 use provender_configuration::{ModuleWalk, PACKAGE_PLACEHOLDER};
-use provender_foundation::fs;
-use provender_foundation::fs::{ConfinedPath, DiskError, TempDir};
+use provender_foundation::fs::{self, ConfinedPath, DiskError, TempDir};
 use provender_foundation::task::run_blocking;
 
 /// A temporary directory, which is created when it is first needed and exists as long as this

@@ -3,14 +3,13 @@
 
 use std::path::{Path, PathBuf};
 
-use provender_foundation::fs::{ConfinedPath, CopyOptions, DiskError, TempDir};
 use tracing::Instrument;
 
 use provender_configuration::UnresolvedCall;
 use provender_foundation::address::{ModuleSource, PackageSubdir, RegistryModule};
 use provender_foundation::archive::{ModuleLimits, PackedFiles};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt, UserDisplay};
-use provender_foundation::fs;
+use provender_foundation::fs::{self, ConfinedPath, CopyOptions, DiskError, TempDir};
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::{ModuleConstraints, ModuleVersion};
 

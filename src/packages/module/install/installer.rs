@@ -11,7 +11,6 @@
 
 use futures_util::future::join;
 use futures_util::{StreamExt, stream};
-use provender_foundation::fs::ConfinedPath;
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -25,7 +24,7 @@ use provender_configuration::{
 };
 use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, shell, warning};
-use provender_foundation::fs;
+use provender_foundation::fs::{self, ConfinedPath};
 use provender_foundation::hash::CommitId;
 use provender_foundation::task::run_blocking;
 

@@ -18,8 +18,7 @@ use provender_foundation::address::{
     CallKey, ModuleSource, ModuleSourceId, Tool, clean_path, split_subdir,
 };
 use provender_foundation::diagnostic::{Classification, Classify, ErrorKind};
-use provender_foundation::json;
-use provender_foundation::json::JsonError;
+use provender_foundation::json::{self, JsonError};
 use provender_foundation::version::{ModuleConstraints, ModuleVersion, ModuleVersionError};
 
 /// The name of the manifest in the directory of installed modules.

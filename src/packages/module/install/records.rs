@@ -16,8 +16,7 @@ use serde::{Deserialize, Serialize};
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_foundation::address::CallKey;
 use provender_foundation::archive::FileList;
-use provender_foundation::fs;
-use provender_foundation::fs::DiskError;
+use provender_foundation::fs::{self, DiskError};
 use provender_foundation::hash::{CommitId, PackageHash, PackageIdentity, Sha256Digest};
 use provender_foundation::task::run_blocking;
 use provender_protocols::git::checked_out_commit;
@@ -90,6 +89,33 @@ impl ModulesDir {
     pub fn installed_commit(&self, key: &CallKey, entry: &ModuleRecord) -> Option<CommitId> {
         InstallRecords::read(self).installed_commit(self, key, Some(entry))
     }
+
+    /// Whether `package` was installed for another entry than `locked`, and has not changed since.
+    /// Blocks the thread.
+    pub(super) fn is_of_other_entry(
+        &self,
+        key: &CallKey,
+        locked: &LockedModule,
+        package: &Path,
+    ) -> bool {
+        InstallRecords::read(self).get(key, None).is_some_and(|record| {
+            matches!(record.compare(locked), RecordedPackage::OtherEntry(_))
+                && record.fingerprint.is_some()
+                && record.fingerprint == read_fingerprint(package)
+        })
+    }
+
+    /// The commits that `install` has recorded for these entries of the manifest. They are not
+    /// verified, and only for display.
+    pub fn recorded_commits(&self, manifest: &ModulesManifest) -> BTreeMap<CallKey, CommitId> {
+        let records = InstallRecords::read(self);
+        let commit = |(key, entry): (&CallKey, &ModuleRecord)| {
+            let commit = records.get(key, Some(entry))?.commit.as_ref()?;
+            Some((key.clone(), commit.parse().ok()?))
+        };
+
+        manifest.records.iter().filter_map(commit).collect()
+    }
 }
 
 /// The records of a root module, by call key. All methods block briefly.
@@ -141,35 +167,6 @@ impl InstallRecords {
             let text = move || serde_json::json!(records).to_string();
             run_blocking(move || modules_dir.write_private(RECORDS_NAME, &text())).await;
         }
-    }
-}
-
-impl ModulesDir {
-    /// Whether `package` was installed for another entry than `locked`, and has not changed since.
-    /// Blocks the thread.
-    pub(super) fn is_of_other_entry(
-        &self,
-        key: &CallKey,
-        locked: &LockedModule,
-        package: &Path,
-    ) -> bool {
-        InstallRecords::read(self).get(key, None).is_some_and(|record| {
-            matches!(record.compare(locked), RecordedPackage::OtherEntry(_))
-                && record.fingerprint.is_some()
-                && record.fingerprint == read_fingerprint(package)
-        })
-    }
-
-    /// The commits that `install` has recorded for these entries of the manifest. They are not
-    /// verified, and only for display.
-    pub fn recorded_commits(&self, manifest: &ModulesManifest) -> BTreeMap<CallKey, CommitId> {
-        let records = InstallRecords::read(self);
-        let commit = |(key, entry): (&CallKey, &ModuleRecord)| {
-            let commit = records.get(key, Some(entry))?.commit.as_ref()?;
-            Some((key.clone(), commit.parse().ok()?))
-        };
-
-        manifest.records.iter().filter_map(commit).collect()
     }
 }
 

@@ -219,9 +219,7 @@ impl ModuleResolver {
             ModuleSource::Local(path) => Err(ModuleDownloadError::no_local(path.as_ref()).into()),
         }
     }
-}
 
-impl ModuleResolver {
     /// Marks registry hosts as named by the user. Other hosts get less access, so that a third
     /// party cannot have private packages mirrored (promise 6).
     pub fn trust_hosts<'h>(&self, hosts: impl IntoIterator<Item = &'h Hostname>) {

@@ -10,8 +10,7 @@ use parking_lot::Mutex;
 use provender_configuration::lockfile::ProviderLocks;
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::archive::hash_directory;
-use provender_foundation::fs;
-use provender_foundation::fs::{ConfinedPath, CopyOptions, DiskError, Durability, TempDir};
+use provender_foundation::fs::{self, ConfinedPath, CopyOptions, DiskError, Durability, TempDir};
 use provender_foundation::hash::PackageHash;
 use provender_foundation::version::Version;
 

@@ -9,8 +9,7 @@ use std::path::{Path, PathBuf};
 use provender_foundation::address::PackageId;
 use provender_foundation::archive::{hash_directory, is_plugin_name};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
-use provender_foundation::fs;
-use provender_foundation::fs::DiskError;
+use provender_foundation::fs::{self, DiskError};
 use provender_foundation::hash::{HashScheme, PackageHash};
 
 use crate::provider::verify::verified::LockMatch;
