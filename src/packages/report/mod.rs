@@ -24,7 +24,7 @@ pub use outcome::{
     Action, MatchedReleases, PackageOutcome, PolicyDecision, PolicyOutcome, Releases, deny_hint,
     is_broken_release, package_error,
 };
-pub(crate) use reasons::{attribute_to_host, attribute_to_registry};
+pub(crate) use reasons::{attribute_to_host, attribute_to_registry, list_versions_hint};
 pub use reasons::{
     call_fact, module_fact, outdated_lock_error, replacement_fact, update_locks_hint,
 };

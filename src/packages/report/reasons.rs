@@ -1,8 +1,10 @@
 //! The reasons and hints that the errors of several commands share.
 
+use std::fmt::Display;
+
 use provender_foundation::address::{ProviderAddr, short_repository, split_subdir};
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, Hint, LockSuggestion, ReasonDetail, ReasonKind, hint,
+    Diagnostic, ErrorKind, Hint, LockSuggestion, ReasonDetail, ReasonKind, Suggestion, hint,
 };
 use provender_foundation::version::ModuleVersion;
 
@@ -17,6 +19,11 @@ pub fn outdated_lock_error(message: String, facts: Vec<ReasonDetail>) -> Diagnos
 /// The hint for lock files that are out of date. It has one wording, so that all such hints merge.
 pub fn update_locks_hint(lock: LockSuggestion) -> Hint {
     hint!("run ").command(lock).text(" and commit the result")
+}
+
+/// The hint to run `versions` for `addr`. `listed` is what that shows, e.g. `all versions`.
+pub(crate) fn list_versions_hint(addr: &impl Display, listed: &str) -> Hint {
+    hint!("run ", Suggestion::ListVersions(addr.to_string()), " to list {listed}")
 }
 
 /// An error detail that states `predicate` about a module, with its version or git `ref`. `source`

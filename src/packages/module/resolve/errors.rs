@@ -4,7 +4,7 @@ use provender_configuration::UnresolvedCall;
 use provender_configuration::lockfile::ModuleLock;
 use provender_foundation::address::{ModuleAddr, ModuleSource, short_repository};
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, Hint, LocationStyle, MirrorAddition, ReasonKind, Suggestion, hint,
+    Diagnostic, ErrorKind, Hint, LocationStyle, MirrorAddition, ReasonKind,
 };
 use provender_foundation::version::{ModuleConstraints, ModuleVersion};
 
@@ -13,7 +13,7 @@ use crate::module::lock::mismatch::relock_command;
 use crate::module::mirror::ModuleMirror;
 use crate::module::resolve::resolver::ModuleResolver;
 use crate::provider::{add_to_mirror_hint, attribute_to_mirror};
-use crate::report::{attribute_to_host, module_fact};
+use crate::report::{attribute_to_host, list_versions_hint, module_fact};
 
 impl ModuleResolver {
     /// Converts `error`. If it is due to `--offline`, adds why the cache was of no use.
@@ -65,24 +65,17 @@ pub(crate) fn no_matching_module_version(
     let source = if is_mirrored { "mirror" } else { "registry" };
     let location = if is_mirrored { " in the mirror" } else { "" };
 
-    let (message, hint) = match available.iter().find(|version| !version.is_prerelease()) {
-        None => (
-            format!("the {source} has no versions of module `{addr}`"),
-            hint!("run ", Suggestion::ListVersions(addr.to_string()), " to list prereleases"),
-        ),
+    let (message, listed) = match available.iter().find(|version| !version.is_prerelease()) {
+        None => (format!("the {source} has no versions of module `{addr}`"), "prereleases"),
         Some(newest) => (
             format!(
                 "no version of module `{addr}`{location} matches `{constraints}`; the newest is {newest}"
             ),
-            hint!(
-                "run ",
-                Suggestion::ListVersions(addr.to_string()),
-                " to list the available versions"
-            ),
+            "the available versions",
         ),
     };
 
-    let error = ErrorKind::NotFound.error(message).hint(hint);
+    let error = ErrorKind::NotFound.error(message).hint(list_versions_hint(addr, listed));
     ModuleInstallError::Call(match mirror {
         Some(mirror) => {
             attribute_to_mirror(error, &mirror.location(), addr, &constraints.to_string())

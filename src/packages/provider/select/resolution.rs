@@ -7,7 +7,7 @@ use futures_util::{StreamExt, stream};
 use tracing::Instrument;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::task::contain_panic;
 use provender_foundation::version::{Prereleases, Version};
 use provender_protocols::registry::{AvailableVersion, AvailableVersions};
@@ -20,7 +20,7 @@ use crate::provider::select::version_selection::{
 };
 use crate::provider::select::versions::report_registry_warnings;
 use crate::provider::source::{PackageSource, SourceError};
-use crate::report::{MatchedReleases, Releases, deny_hint, provider_span};
+use crate::report::{MatchedReleases, Releases, deny_hint, list_versions_hint, provider_span};
 
 /// Versions by provider.
 pub type RetainedVersions = BTreeMap<ProviderAddr, BTreeSet<Version>>;
@@ -342,11 +342,7 @@ fn no_platforms(
 ) -> Diagnostic {
     let hint = match entry {
         Some(_) => "name the platforms instead, e.g. `--platform linux_amd64`".into(),
-        None => hint!(
-            "run ",
-            Suggestion::ListVersions(addr.to_string()),
-            " to list the available versions"
-        ),
+        None => list_versions_hint(addr, "the available versions"),
     };
     ErrorKind::NotFound.error(format!("no platforms are listed for `{addr}` {version}")).hint(hint)
 }

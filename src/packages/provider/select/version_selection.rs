@@ -14,7 +14,7 @@ use crate::gate::{Admission, Admitted, Purpose, admit_provider, provider_denial}
 use crate::provider::select::requirement::{RequirementKind, VersionChoice};
 use crate::provider::source::{PackageSource, SourceError};
 use crate::provider::{PolicySource, add_to_mirror_hint, attribute_to_mirror};
-use crate::report::{WarningMode, attribute_to_registry, deny_hint};
+use crate::report::{WarningMode, attribute_to_registry, deny_hint, list_versions_hint};
 
 /// The versions of a provider that a source has.
 pub struct VersionCandidates<'a> {
@@ -408,7 +408,7 @@ pub(crate) fn no_matching_version(
         format!("no version of `{addr}`{location} matches `{constraints}`")
     };
 
-    let list = hint!("run ", Suggestion::ListVersions(addr.to_string()), " to list all versions");
+    let list = list_versions_hint(addr, "all versions");
     let all_versions = available.versions.iter().map(|entry| &entry.version);
     let prerelease = constraints.matching(all_versions, Prereleases::Included).next();
     let exact = "a prerelease is only selected by its exact version, e.g. `@1.0.0-beta1`";
