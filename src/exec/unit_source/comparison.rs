@@ -70,13 +70,14 @@ const LEFT_OVER: &[ChangedFileAction] =
     &[ChangedFileAction::SetAside, ChangedFileAction::SetAsideAndStop];
 
 impl<'c> UnitSourceVerifier<'c> {
-    /// Blocks the thread.
+    /// The tool runs in `working_dir`, or else in the module's directory. Blocks the thread.
     pub(super) fn new(
         expected: &'c ExpectedSource<'c>,
-        files: UnitDownloadDiffer<'c>,
+        working_dir: Option<&Path>,
         hooks: HookScope,
         occasion: Occasion,
     ) -> Self {
+        let files = UnitDownloadDiffer::new(expected, working_dir);
         let record = VerificationRecord::read(expected.downloaded);
         let recorded = record.as_ref().and_then(|record| record.download.clone());
         let is_same_download =
@@ -189,17 +190,12 @@ impl<'c> UnitSourceVerifier<'c> {
             state = DownloadState::Traceable;
         }
 
-        let is_after_hooks = self.hooks >= HookScope::Init
-            || (self.hooks != HookScope::None
+        let hooks = self.hooks;
+        let is_after_hooks = hooks >= HookScope::Init
+            || (hooks != HookScope::None
                 && (self.occasion != Occasion::Init || (self.record.is_none() && self.has_run())));
         let has_copying_hook = self.expected.download.has_copying_hook;
-        let facts = DownloadFacts {
-            state,
-            has_commit,
-            hooks: self.hooks,
-            is_after_hooks,
-            has_copying_hook,
-        };
+        let facts = DownloadFacts { state, has_commit, hooks, is_after_hooks, has_copying_hook };
         Ok(Some(Comparison { package, expected, differences, facts, fingerprint }))
     }
 

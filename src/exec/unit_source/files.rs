@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use provender_configuration::lockfile::LOCK_FILE_NAME;
 use provender_configuration::{
-    COPY_MANIFEST_FILE, GenerateEffect, ModuleWalk, SOURCE_VERSION_FILE, STATE_FILE, UnitDownload,
-    data_dir, has_configuration, is_configuration_file,
+    COPY_MANIFEST_FILE, GenerateEffect, ModuleWalk, SOURCE_VERSION_FILE, STATE_FILE, data_dir,
+    has_configuration, is_configuration_file,
 };
 use provender_foundation::address::PackageSubdir;
 use provender_foundation::archive::{FileChanges, FileList, HiddenFiles, ModuleHashError};
@@ -14,7 +14,7 @@ use provender_foundation::fs;
 use provender_packages::context::RunContext;
 
 use crate::unit_source::decision::{FileChange, FileDifference, FileKind, FileOrigin};
-use crate::unit_source::expected::{ExpectedSource, Pin};
+use crate::unit_source::expected::ExpectedSource;
 use crate::unit_source::repair::DEFAULT_DATA_DIR;
 use crate::working_dir::plain_root;
 
@@ -41,9 +41,7 @@ pub(super) struct UnitDownloadDiffer<'d> {
     /// The same directory as a canonical path.
     pub(super) module_dir: PathBuf,
     pub(super) data_dir: PathBuf,
-    unit_dir: &'d Path,
-    download: &'d UnitDownload,
-    pin: &'d Pin<'d>,
+    source: &'d ExpectedSource<'d>,
     /// The modules that the tool loads; `None` if every module in the download counts as loaded.
     loaded: Option<LoadedModules>,
 }
@@ -51,7 +49,7 @@ pub(super) struct UnitDownloadDiffer<'d> {
 impl<'d> UnitDownloadDiffer<'d> {
     /// The tool runs in `working_dir`, or else in the module's directory.
     pub(super) fn new(expected: &'d ExpectedSource<'d>, working_dir: Option<&Path>) -> Self {
-        let ExpectedSource { context, unit, call, pin, .. } = expected;
+        let ExpectedSource { context, call, .. } = expected;
         let dir = &expected.downloaded.dir;
 
         let subdir = call.source.directory().unwrap_or_else(|_| PackageSubdir::root());
@@ -62,9 +60,7 @@ impl<'d> UnitDownloadDiffer<'d> {
             dir,
             subdir,
             data_dir: fs::normalize_path(&module_dir.join(data_dir(context.environment))),
-            unit_dir: &unit.dir,
-            download: expected.download,
-            pin,
+            source: expected,
             loaded: LoadedModules::read(context, working_dir.unwrap_or(&module_dir)),
             module_dir,
         }
@@ -78,14 +74,14 @@ impl<'d> UnitDownloadDiffer<'d> {
             !(is_generated || self.is_explained(&path) || self.is_tool_file(&path))
         };
 
-        let locked = self.pin.locked()?;
+        let locked = self.source.pin.locked()?;
         let files = FileList::read_matching(self.dir, &locked.identity, &is_downloaded);
         files.ok().filter(|files| files.matches(&locked.hash.all))
     }
 
     /// The directory of the package that Terragrunt downloads, which a registry may name.
     pub(super) fn downloaded_part(&self) -> String {
-        let directory = self.pin.locked().map_or(&self.subdir, |locked| &locked.directory);
+        let directory = self.source.pin.locked().map_or(&self.subdir, |locked| &locked.directory);
         let parts: Vec<_> = directory.parts().collect();
         let depth = parts.len().saturating_sub(self.subdir.parts().count());
         parts[..depth].join("/")
@@ -106,7 +102,8 @@ impl<'d> UnitDownloadDiffer<'d> {
         &self,
         expected: &FileList,
     ) -> Result<Vec<FileDifference>, ModuleHashError> {
-        let changes = expected.compare(self.dir, &self.pin.identity(), HiddenFiles::Required)?;
+        let identity = self.source.pin.identity();
+        let changes = expected.compare(self.dir, &identity, HiddenFiles::Required)?;
         Ok(self.classify(changes, expected))
     }
 
@@ -143,12 +140,8 @@ impl<'d> UnitDownloadDiffer<'d> {
                 } else {
                     self.kind(&path, change, &modules)
                 };
-                differences.push(FileDifference {
-                    name,
-                    change,
-                    kind,
-                    origin: FileOrigin::Unknown,
-                });
+                let origin = FileOrigin::Unknown;
+                differences.push(FileDifference { name, change, kind, origin });
             }
         }
         differences
@@ -254,14 +247,14 @@ impl<'d> UnitDownloadDiffer<'d> {
     }
 
     fn effect(&self, path: &Path) -> Option<GenerateEffect> {
-        let mut generated = self.download.generated.iter();
+        let mut generated = self.source.download.generated.iter();
         let is_at_path = |name: &str| fs::normalize_path(&self.module_dir.join(name)) == path;
         generated.find(|(name, _)| is_at_path(name)).map(|(_, effect)| *effect)
     }
 
     /// The names in the download of the files that the unit generates.
     pub(super) fn generated(&self) -> impl Iterator<Item = String> {
-        self.download.generated.keys().filter_map(|name| {
+        self.source.download.generated.keys().filter_map(|name| {
             let path = fs::normalize_path(&self.module_dir.join(name));
             Some(fs::to_slash_string(path.strip_prefix(self.dir).ok()?))
         })
@@ -274,7 +267,7 @@ impl<'d> UnitDownloadDiffer<'d> {
 
     /// The path in the unit that Terragrunt copies to `path`.
     fn in_unit(&self, path: &Path) -> Option<PathBuf> {
-        Some(self.unit_dir.join(path.strip_prefix(&self.module_dir).ok()?))
+        Some(self.source.unit.dir.join(path.strip_prefix(&self.module_dir).ok()?))
     }
 }
 

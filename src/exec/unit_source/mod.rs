@@ -37,7 +37,6 @@ use crate::tool_call::{ShimCheck, ToolCall, ToolCommand};
 use crate::working_dir::{LoadedUnit, WorkingDir};
 use comparison::{Occasion, UnitSourceVerifier};
 use expected::{ExpectedSource, Pin, locked_call};
-use files::UnitDownloadDiffer;
 use unpinned::set_aside_generated;
 
 pub(super) use repair::download_hint;
@@ -61,15 +60,9 @@ pub(super) async fn check_unit_source(
     // The rules come first, because they also apply to a source that is replaced or not pinned.
     let locked =
         lock.as_ref().zip(call.as_ref()).and_then(|(lock, call)| find_binding_entry(lock, call));
-    Box::pin(admit_unit_source(
-        context,
-        loaded,
-        call.as_ref(),
-        locked,
-        Some(downloaded),
-        Some(mode),
-    ))
-    .await?;
+    let admission =
+        admit_unit_source(context, loaded, call.as_ref(), locked, Some(downloaded), Some(mode));
+    Box::pin(admission).await?;
     admit_submodules(context, &downloaded.dir).await?;
 
     // Another address is fine if the user has asked for it. Otherwise we have misread the unit, and
@@ -101,25 +94,16 @@ pub(super) async fn check_unit_source(
         if is_unread || !has_unit_file(&dir.path) {
             return Ok(());
         }
-        return Box::pin(set_aside_generated(
-            context,
-            loaded,
-            call.as_ref(),
-            downloaded,
-            &dir.path,
-        ))
-        .await;
+        let repair = set_aside_generated(context, loaded, call.as_ref(), downloaded, &dir.path);
+        return Box::pin(repair).await;
     };
 
     let expected = ExpectedSource { context, unit, downloaded, download, call: &call, pin, mode };
-    let files = UnitDownloadDiffer::new(&expected, Some(&dir.path));
-
     let hooks = if is_unread { HookScope::Unknown } else { download.hooks };
     let is_init = tool_call.command == ToolCommand::Init;
     let occasion = if is_init { Occasion::Init } else { Occasion::OtherCommand };
-    Box::pin(UnitSourceVerifier::new(&expected, files, hooks, occasion).run())
-        .await
-        .map_err(add_hint)
+    let verifier = UnitSourceVerifier::new(&expected, Some(&dir.path), hooks, occasion);
+    Box::pin(verifier.run()).await.map_err(add_hint)
 }
 
 /// Like [`admit_submodules`], for a source that Terragrunt has yet to download. If we cannot fetch it,
@@ -196,9 +180,8 @@ pub async fn verify_unit_source(
     let context = &context.for_root(&unit.dir, context.tool_choice())?;
     let mode = ShimCheck::Full;
     let expected = ExpectedSource { context, unit, downloaded, download, call: &call, pin, mode };
-    let files = UnitDownloadDiffer::new(&expected, None);
-    Box::pin(UnitSourceVerifier::new(&expected, files, download.hooks, Occasion::Verify).verify())
-        .await
+    let verifier = UnitSourceVerifier::new(&expected, None, download.hooks, Occasion::Verify);
+    Box::pin(verifier.verify()).await
 }
 
 /// What fixes the files of the unit's source, with the call that stands for it. If there is no

@@ -59,10 +59,8 @@ impl VerificationRecord {
         if (id.is_none() || id != self.download)
             && let Ok(token) = random_bytes::<16>()
         {
-            write(
-                &ConfinedPath::new(&downloaded.dir).join_descendant(module_dir).join(TOKEN_FILE),
-                &token,
-            );
+            let dir = ConfinedPath::new(&downloaded.dir).join_descendant(module_dir);
+            write(&dir.join(TOKEN_FILE), &token);
             self.download = download_id(downloaded, module_dir);
         }
         if let Ok(text) = serde_json::to_vec(&self) {
