@@ -92,10 +92,9 @@ impl<'e> UserCommand<'e> {
             redirected = without_option(&redirected, "provider-cache", false);
         }
 
-        let args = redirected;
         Ok(Self {
             command,
-            args,
+            args: redirected,
             has_redirects,
             invocation,
             environment,

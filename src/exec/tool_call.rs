@@ -176,15 +176,9 @@ impl ToolCall {
 
     /// Whether the call asks for the newest versions: `init -upgrade` or `get -update`.
     pub(super) fn upgrades(&self) -> bool {
-        let name = match self.command {
-            ToolCommand::Init => "upgrade",
-            ToolCommand::Get => "update",
-            ToolCommand::ProvidersLock
-            | ToolCommand::Run
-            | ToolCommand::ReadSchemas
-            | ToolCommand::Output => return false,
-        };
-        self.switch(name) == Some(true)
+        let is_on = |name| self.switch(name) == Some(true);
+        (self.command == ToolCommand::Init && is_on("upgrade"))
+            || (self.command == ToolCommand::Get && is_on("update"))
     }
 
     pub(super) fn is_read_only(&self) -> bool {

@@ -131,10 +131,8 @@ impl CallInstaller<'_> {
             errors.extend(denial_errors(&self.context, &root, lock, self.call.check_mode).await?);
             if !errors.is_empty() {
                 let context = format!("the wrapper may use the data directory `{name}`");
-                return Ok(errors
-                    .into_iter()
-                    .map(|error| error.context(context.clone()))
-                    .collect());
+                let errors = errors.into_iter().map(|error| error.context(&context));
+                return Ok(errors.collect());
             }
         }
         Ok(Vec::new())
