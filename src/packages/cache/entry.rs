@@ -125,11 +125,8 @@ impl CacheEntry {
         }
 
         // If the unpacked files are damaged, the archive may be too, so hash all of its bytes.
-        self.archive(if record.files.is_some() {
-            CheckLevel::Content
-        } else {
-            CheckLevel::Metadata
-        })
+        let level = if record.files.is_some() { CheckLevel::Content } else { CheckLevel::Metadata };
+        self.archive(level)
     }
 
     /// The archive, if it exists and matches its digest. A damaged one is deleted. Blocks the
@@ -293,11 +290,8 @@ impl CacheEntry {
             if exists { Some(fs::sha256_file(archive.unchecked())?.to_string()) } else { None };
         let expected = self.digest.to_string();
         if (exists || is_recorded) && actual.as_ref() != Some(&expected) {
-            corruptions.push(CacheCorruption {
-                path: archive.unchecked().to_owned(),
-                actual,
-                expected,
-            });
+            let path = archive.unchecked().to_owned();
+            corruptions.push(CacheCorruption { path, actual, expected });
         }
 
         corruptions.extend(record.and_then(|record| self.check_unpacked_files(&record)));
@@ -474,14 +468,10 @@ impl CacheEntry {
 
     fn check_unpacked_files(&self, record: &CacheRecord) -> Option<CacheCorruption> {
         record.files.as_ref()?;
-        let path = self.cache.layout.unpacked(self.digest);
-        let actual = hash_directory(path.unchecked()).ok().map(|hash| hash.to_string());
+        let path = self.cache.layout.unpacked(self.digest).unchecked().to_owned();
+        let actual = hash_directory(&path).ok().map(|hash| hash.to_string());
         let expected = record.contents.as_ref()?.h1_directory.to_string();
 
-        (actual.as_ref() != Some(&expected)).then_some(CacheCorruption {
-            path: path.unchecked().to_owned(),
-            actual,
-            expected,
-        })
+        (actual.as_ref() != Some(&expected)).then_some(CacheCorruption { path, actual, expected })
     }
 }

@@ -95,11 +95,8 @@ impl CacheDir {
             }
         }
 
-        Ok(CacheVerifyReport {
-            cache: self.totals(&contents),
-            failure: failure(&findings),
-            findings,
-        })
+        let failure = failure(&findings);
+        Ok(CacheVerifyReport { cache: self.totals(&contents), findings, failure })
     }
 }
 

@@ -105,13 +105,12 @@ impl RunContext<'_> {
             self.discovery(sources.tool, &http, &sources.config, Credentials::default());
 
         let listing = ListingClient::new(&sources.http, &sources.discovery, sources.retry);
+        let registries = sources.registries_with(http, Arc::new(discovery));
+        let source = PolicySource::new(providers.into(), Arc::clone(&policy))
+            .with_registries(registries, Arc::clone(&self.shared.responding_registries));
+
         Ok(Clients {
-            source: Box::new(
-                PolicySource::new(providers.into(), Arc::clone(&policy)).with_registries(
-                    sources.registries_with(http, Arc::new(discovery)),
-                    Arc::clone(&self.shared.responding_registries),
-                ),
-            ),
+            source: Box::new(source),
             mirror_option: sources.mirror_option(),
             dev_overrides: dev_overrides(sources.dev_overrides(), self.environment, sources.tool),
             plugin_cache: self.plugin_cache(&sources.config, sources.tool),
@@ -366,17 +365,9 @@ impl RunContext<'_> {
         let dir: PathBuf = self.dir.join(config.plugin_cache_dir.as_ref()?).components().collect();
         // Confine writes above any symlink in the checkout. Entries behind it are then only read,
         // so a pull request cannot redirect writes (promise 2).
-        let root = self
-            .settings
-            .checkout
-            .find_untrusted_symlink(&dir)
-            .and_then(Path::parent)
-            .unwrap_or(&dir);
-
-        Some(PluginCache::new(
-            ConfinedPath::new(root).join_descendant(&dir),
-            tool,
-            accepts_unlocked,
-        ))
+        let symlink = self.settings.checkout.find_untrusted_symlink(&dir);
+        let root = symlink.and_then(Path::parent).unwrap_or(&dir);
+        let confined = ConfinedPath::new(root).join_descendant(&dir);
+        Some(PluginCache::new(confined, tool, accepts_unlocked))
     }
 }

@@ -59,13 +59,8 @@ impl RunContext<'_> {
         config: &CliConfig,
         credentials: impl Into<Arc<Credentials>>,
     ) -> DiscoveryClient {
-        DiscoveryClient::new(
-            http.clone(),
-            credentials.into(),
-            config.hosts.clone(),
-            tool,
-            RetryPolicy::for_discovery(&self.settings.retry),
-        )
+        let retry = RetryPolicy::for_discovery(&self.settings.retry);
+        DiscoveryClient::new(http.clone(), credentials.into(), config.hosts.clone(), tool, retry)
     }
 
     /// The registry tokens from `TF_TOKEN_*` variables, the CLI configuration and its credentials

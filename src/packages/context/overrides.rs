@@ -29,11 +29,8 @@ impl fmt::Display for DevOverride {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Directory(dir) => {
-                write!(
-                    f,
-                    "`dev_overrides` in the CLI configuration points to `{}`",
-                    dir.user_display()
-                )
+                let dir = dir.user_display();
+                write!(f, "`dev_overrides` in the CLI configuration points to `{dir}`")
             }
             Self::Running => write!(f, "`{TF_REATTACH_PROVIDERS}` says that it is running"),
         }

@@ -302,11 +302,8 @@ impl PackageSources {
         discovery: Arc<DiscoveryClient>,
     ) -> Box<dyn PackageSource> {
         if self.is_offline {
-            return Box::new(OfflineSource::for_origin(
-                self.tool,
-                self.enforcement,
-                self.cache_limitation,
-            ));
+            let limitation = self.cache_limitation;
+            return Box::new(OfflineSource::for_origin(self.tool, self.enforcement, limitation));
         }
 
         let registry = ProviderRegistryClient::new(http, discovery, self.retry)

@@ -361,13 +361,9 @@ impl<'e> RunContext<'e> {
 
     /// Names the hosts whose releases had no date, so that their age was not checked.
     pub fn note_undated_releases(&self) {
-        let notes: BTreeSet<String> = self
-            .shared
-            .policies
-            .lock()
-            .iter()
-            .filter_map(|policy| policy.undated_warning())
-            .collect();
+        let policies = self.shared.policies.lock().clone();
+        let notes: BTreeSet<String> =
+            policies.iter().filter_map(|policy| policy.undated_warning()).collect();
 
         for note in notes {
             self.note(&note);
@@ -380,12 +376,8 @@ impl<'e> RunContext<'e> {
     }
 
     pub(super) fn cli_config_for(&self, tool: Tool) -> CliConfig {
-        CliConfig::load(
-            tool,
-            self.environment,
-            home_dir(self.environment).as_deref(),
-            &self.settings.working_dir,
-        )
+        let home = home_dir(self.environment);
+        CliConfig::load(tool, self.environment, home.as_deref(), &self.settings.working_dir)
     }
 
     /// How long a connection may deliver no data before it is closed.

@@ -340,13 +340,9 @@ impl Summary {
 
     /// The total size of the packages with this `action`, and whether all sizes were known.
     pub fn bytes(&self, action: Action) -> (u64, bool) {
-        let sizes = || {
-            self.packages
-                .iter()
-                .filter(|outcome| outcome.action == action)
-                .map(|outcome| outcome.size)
-        };
-        (sizes().flatten().sum(), sizes().all(|size| size.is_some()))
+        let outcomes = self.packages.iter().filter(|outcome| outcome.action == action);
+        let mut sizes = outcomes.map(|outcome| outcome.size);
+        (sizes.clone().flatten().sum(), sizes.all(|size| size.is_some()))
     }
 
     /// All failures, starting with those of packages.

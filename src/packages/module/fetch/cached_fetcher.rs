@@ -231,10 +231,8 @@ impl<'g> CachedModuleFetcher<'g> {
             if !(is_second_use_of_cached && early.persist(&identity, target).await?) {
                 copy_package(from, target.to_owned(), existing.copier.clone(), &identity).await?;
             }
-            record_copy(
-                &mut *copies.lock().await,
-                PackageCopy { dir: target.to_owned(), ..existing },
-            );
+            let copy = PackageCopy { dir: target.to_owned(), ..existing };
+            record_copy(&mut *copies.lock().await, copy);
         }
 
         let directory = subdir.locate(target.unchecked()).await?;

@@ -272,10 +272,8 @@ impl LockedCall<'_> {
         // Without an install record, the tool has installed this version.
         Some(match &listed.version {
             Some(version) if self.record.is_none() && self.is_real_dir() => {
-                ObservedModuleDetails::because(
-                    ObservedModule::OtherPackage,
-                    format!("it is version {version}"),
-                )
+                let difference = format!("it is version {version}");
+                ObservedModuleDetails::because(ObservedModule::OtherPackage, difference)
             }
             Some(_) | None => ObservedModuleDetails::new(ObservedModule::OtherModule),
         })
@@ -316,10 +314,8 @@ impl LockedCall<'_> {
             self.record.map_or(RecordedPackage::Unknown, |record| record.compare(self.locked));
         match &recorded {
             RecordedPackage::Locked if is_unchanged && is_usable => {
-                return Ok(ObservedModuleDetails::new(ObservedModule::Files(
-                    origin,
-                    ModuleDifference::None,
-                )));
+                let unchanged = ObservedModule::Files(origin, ModuleDifference::None);
+                return Ok(ObservedModuleDetails::new(unchanged));
             }
             RecordedPackage::OtherEntry(_) if is_unchanged || self.listed.is_none() => {
                 return Ok(ObservedModuleDetails::new(ObservedModule::OtherModule));
@@ -366,10 +362,8 @@ impl LockedCall<'_> {
         Ok(if from_locked.is_subset(&from_other) && !from_other.is_subset(&from_locked) {
             None
         } else if from_other.has_other_configuration {
-            Some(ObservedModuleDetails::because(
-                ObservedModule::OtherPackage,
-                from_locked.to_string(),
-            ))
+            let difference = from_locked.to_string();
+            Some(ObservedModuleDetails::because(ObservedModule::OtherPackage, difference))
         } else {
             other
         })

@@ -348,12 +348,8 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
                     }
                     let manifest =
                         (self.lock_mode != LockMode::Upgrade).then_some(&self.tree.manifest);
-                    level.push(ModuleJob::keeping(
-                        call,
-                        Some((self.lock, &self.pins)),
-                        manifest,
-                        &self.walk,
-                    ));
+                    let lock = Some((self.lock, &self.pins));
+                    level.push(ModuleJob::keeping(call, lock, manifest, &self.walk));
                 }
             }
         }
@@ -609,13 +605,8 @@ impl TreeInstaller<'_, '_> {
         let outcome = resolved.job.outcome(Action::Installed);
         let commit = installed.identity.commit().cloned();
         self.installer.reporter.on_module_change(&outcome.at_commit(commit.as_ref()));
-        Ok(NewModule {
-            package,
-            dir: entry.dir,
-            commit,
-            record: Some(record),
-            action: Action::Installed,
-        })
+        let dir = entry.dir;
+        Ok(NewModule { package, dir, commit, record: Some(record), action: Action::Installed })
     }
 
     /// Fetches a package without placing it, to read its calls and its providers.
@@ -701,10 +692,8 @@ impl TreeInstaller<'_, '_> {
         if let Some(key) = self.manifest.foreign_keys().next()
             && self.walk.unresolved_parts().is_empty()
         {
-            let cause = UnsupportedSyntax::new(format!(
-                "the record `{}` in `modules.json`",
-                key.escape_debug()
-            ));
+            let key = key.escape_debug();
+            let cause = UnsupportedSyntax::new(format!("the record `{key}` in `modules.json`"));
             tracing::warn!("{cause}; its package stays, but is not locked or mirrored");
         }
 

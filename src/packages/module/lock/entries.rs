@@ -89,11 +89,8 @@ impl UnlockedReason {
 
 /// The note for a user who asks an installation to upgrade locked modules.
 pub fn locked_versions_note() -> Hint {
-    hint!("note: the modules in `{MODULE_LOCK_NAME}` keep their versions").and(hint!(
-        "run ",
-        Suggestion::lock_newest(),
-        " to upgrade them"
-    ))
+    let remedy = hint!("run ", Suggestion::lock_newest(), " to upgrade them");
+    hint!("note: the modules in `{MODULE_LOCK_NAME}` keep their versions").and(remedy)
 }
 
 /// Reads the module lock of a root module; `None` if there is none. Blocks the thread.

@@ -101,10 +101,8 @@ impl ModuleResolver {
             ModulePackageSource::Source(module) => self.downloader.fetch(module, locked, dir).await,
             ModulePackageSource::Mirrored(release) => {
                 let mirror = self.mirror.as_ref().ok_or(ModuleDownloadError::Offline)?;
-                mirror
-                    .fetch_release(release, &self.downloader, dir)
-                    .await
-                    .map(ModuleDownload::Files)
+                let identity = mirror.fetch_release(release, &self.downloader, dir).await?;
+                Ok(ModuleDownload::Files(identity))
             }
             ModulePackageSource::Direct(archive) => {
                 Ok(ModuleDownload::Files(self.downloader.fetch_direct(archive, dir).await?))

@@ -385,11 +385,8 @@ impl StagedPackage {
             StagedContent::Staged(dir) => dir,
             StagedContent::Link(dir) => {
                 remove_symlink(&target)?;
-                return Ok(fs::move_into_place(
-                    &dir.path().join(STAGED_LINK_NAME),
-                    &target,
-                    Durability::Unsynced,
-                )?);
+                let link = dir.path().join(STAGED_LINK_NAME);
+                return Ok(fs::move_into_place(&link, &target, Durability::Unsynced)?);
             }
         };
 

@@ -191,10 +191,8 @@ async fn resolve_provider(
             Ok(chosen) => {
                 if let Some(name) = &requirement.by {
                     let retained = resolution.by.entry(name.clone()).or_default();
-                    retained
-                        .entry(addr.clone())
-                        .or_default()
-                        .extend(chosen.versions.iter().cloned());
+                    let versions = retained.entry(addr.clone()).or_default();
+                    versions.extend(chosen.versions.iter().cloned());
                 }
                 choices.push((chosen, kind));
             }

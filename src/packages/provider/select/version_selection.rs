@@ -340,11 +340,8 @@ fn only_unsupported_versions(addr: &ProviderAddr, newest: &Version) -> Diagnosti
     let message = format!(
         "`{addr}` {newest} is the newest match, but neither `terraform` nor `tofu` supports its plugin protocol"
     );
-    let hint = hint!(
-        "allow another version; run ",
-        Suggestion::ListVersions(addr.to_string()),
-        " to list them"
-    );
+    let list = Suggestion::ListVersions(addr.to_string());
+    let hint = hint!("allow another version; run ", list, " to list them");
     ErrorKind::NotFound.error(message).hint(hint)
 }
 

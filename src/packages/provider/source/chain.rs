@@ -254,13 +254,10 @@ fn single_cause(
 /// The error for a provider or package, described by `what`, that none of the sources has.
 fn not_in_any_source(what: &str, addr: &ProviderAddr, matching: &[&ChainedSource]) -> Diagnostic {
     let source_names: Vec<&str> = matching.iter().map(|source| &*source.name).collect();
+    let explain = Suggestion::Explain(addr.to_string());
     ErrorKind::NotFound
         .error(format!("{what} was not found; searched: {}", source_names.join(", ")))
-        .hint(hint!(
-            "run ",
-            Suggestion::Explain(addr.to_string()),
-            " to see which installation methods apply"
-        ))
+        .hint(hint!("run ", explain, " to see which installation methods apply"))
 }
 
 #[async_trait]

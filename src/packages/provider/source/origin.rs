@@ -264,13 +264,8 @@ impl OriginSource {
         // A key may be listed twice, once with its revocation and once without.
         self.policy.revoked_keys.extend(revoked_keys(keys));
 
-        let verified = VerifiedChecksums::verify(
-            document,
-            &signature,
-            keys,
-            signing_policy,
-            SystemTime::now(),
-        );
+        let now = SystemTime::now();
+        let verified = VerifiedChecksums::verify(document, &signature, keys, signing_policy, now);
         let verified = verified.and_then(|verified| self.policy.revoked_keys.check(verified));
         let verified = verified
             .with_context(|| format!("{} is not authentic", document_name(id)))
