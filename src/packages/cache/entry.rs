@@ -444,16 +444,13 @@ impl CacheEntry {
 
         let index_entry = self.cache.layout.index_entry(id, self.digest);
         if !index_entry.unchecked().exists() {
-            if let Some(dir) = index_entry.parent_dir() {
-                fs::create_dir_all(&dir)?;
-            }
+            fs::create_dir_all(&self.cache.layout.index(id))?;
             // An empty file is complete at once, even if another process creates it at the same
             // time.
-            match fs::create_new_file(index_entry.unchecked(), false) {
-                Err(error) if error.kind() != io::ErrorKind::AlreadyExists => {
-                    return Err(DiskError::wrap("write", index_entry.unchecked())(error).into());
-                }
-                Ok(_) | Err(_) => {}
+            if let Err(error) = fs::create_new_file(index_entry.unchecked(), false)
+                && error.kind() != io::ErrorKind::AlreadyExists
+            {
+                return Err(DiskError::wrap("write", index_entry.unchecked())(error).into());
             }
         }
 

@@ -31,10 +31,7 @@ pub struct CacheFinding {
 impl CacheFinding {
     /// `mismatch` or `missing`, as in reports.
     pub fn kind(&self) -> &'static str {
-        match self.corruption.actual {
-            Some(_) => "mismatch",
-            None => "missing",
-        }
+        if self.corruption.actual.is_some() { "mismatch" } else { "missing" }
     }
 }
 

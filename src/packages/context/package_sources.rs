@@ -325,7 +325,8 @@ impl PackageSources {
     }
 
     fn resolving_alias(&self, source: Box<dyn PackageSource>) -> Box<dyn PackageSource> {
-        AliasSource::wrap(source, self.backend_host.as_ref())
+        let Some(backend_host) = self.backend_host.clone() else { return source };
+        Box::new(AliasSource { source, backend_host })
     }
 
     /// A source for the network mirror at `url`. When offline, all its queries fail.

@@ -17,7 +17,7 @@ use provender_settings::{Environment, temp_dir};
 const LOW_SPACE: u64 = 1 << 30;
 
 /// The directory for the temporary files of a run.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct TempLocation {
     system: PathBuf,
     mirror: OnceLock<PathBuf>,
@@ -31,11 +31,7 @@ impl TempLocation {
         // canonical directory, so `path.module` must be canonical too.
         let system = temp_dir(environment);
 
-        Self {
-            system: canonicalize(&system).unwrap_or(system),
-            mirror: OnceLock::new(),
-            beside_mirror: OnceLock::new(),
-        }
+        Self { system: canonicalize(&system).unwrap_or(system), ..Self::default() }
     }
 
     /// Prefers the parent of `mirror` for temporary files. Only the first call has an effect.

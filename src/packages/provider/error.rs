@@ -32,9 +32,8 @@ pub enum PackageError {
 impl PackageError {
     /// Whether the failure may be temporary, so that another run can resume the download.
     pub(crate) fn is_transient(&self) -> bool {
-        let is_too_large = matches!(self, Self::Download(HttpError::TooLarge { .. }));
-        let is_remote = matches!(self, Self::Download(error) if error.kind() == ErrorKind::Remote);
-        is_remote && !is_too_large
+        let Self::Download(error) = self else { return false };
+        error.kind() == ErrorKind::Remote && !matches!(error, HttpError::TooLarge { .. })
     }
 
     /// Whether a local file or directory could not be read or written.

@@ -51,7 +51,7 @@ pub struct SourceExplanation {
 }
 
 /// An installation method and the result of querying it.
-#[derive(Debug, Serialize, JsonSchema)]
+#[derive(Debug, Default, Serialize, JsonSchema)]
 pub struct ExplainedMethod {
     /// Description of the method, with file and line if it is configured.
     #[serde(rename = "method")]
@@ -120,15 +120,8 @@ pub async fn explain(chain: &Arc<SourceChain>, request: &ExplainRequest) -> Sour
 
 async fn explain_method(chained: &ChainedSource, addr: &ProviderAddr) -> ExplainedMethod {
     let (is_applicable, reason) = chained.filter.evaluate(addr).await;
-    let mut method = ExplainedMethod {
-        name: chained.name.clone(),
-        is_applicable,
-        reason,
-        version_count: None,
-        failure: None,
-        package_location: None,
-        fails_in_tools: false,
-    };
+    let name = chained.name.clone();
+    let mut method = ExplainedMethod { name, is_applicable, reason, ..ExplainedMethod::default() };
 
     if method.is_applicable {
         match chained.source.available_versions(addr).await {

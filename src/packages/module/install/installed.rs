@@ -16,6 +16,7 @@ use provender_foundation::diagnostic::{
 };
 use provender_foundation::fs::{self, ResolvedPath};
 use provender_foundation::hash::{CommitId, PackageHash};
+use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
 use provender_protocols::git::checked_out_commit;
 
@@ -25,7 +26,7 @@ use crate::module::install::decision::{
     ChangedFiles, InstallDecision, InstallOrigin, ModuleDifference, ObservedModule, decide,
 };
 use crate::module::install::manifest_format::{ModuleRecord, ModulesManifest};
-use crate::module::install::modules_dir::{save_file_list, saved_file_list};
+use crate::module::install::modules_dir::{SharedFileList, saved_file_list};
 use crate::module::install::records::{
     ConflictingClone, InstallRecord, InstallRecords, RecordedPackage, read_fingerprint,
     read_other_clones,
@@ -475,9 +476,13 @@ impl LockedCall<'_> {
         Ok(None)
     }
 
+    /// Saves the list of the files in `package`, if they are exactly the locked ones.
     async fn save_file_list(&self, package: &Path) {
         if self.tree.destination == Destination::DataDir {
-            save_file_list(self.finder.modules_dir, package, self.locked).await;
+            let modules_dir = self.finder.modules_dir.clone();
+            let dir = package.to_owned();
+            let locked = self.locked.clone();
+            run_blocking(move || SharedFileList::default().save(&modules_dir, &dir, &locked)).await;
         }
     }
 

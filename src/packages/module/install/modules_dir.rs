@@ -15,7 +15,7 @@ use provender_foundation::fs::{
     self, ConfinedPath, DiskError, Durability, FileLock, ReadRoot, TempFile,
 };
 use provender_foundation::hash::{PackageHash, Sha256Digest};
-use provender_foundation::task::{poll_until_ready, run_blocking};
+use provender_foundation::task::poll_until_ready;
 
 use crate::module::download::local_directory;
 use crate::module::install::manifest_format::{
@@ -366,14 +366,6 @@ impl SharedFileList {
             modules_dir.write_private(&file_list_name(hash), json);
         }
     }
-}
-
-/// Saves the list of the files in `dir`, if they are exactly the package `locked`.
-pub(crate) async fn save_file_list(modules_dir: &ModulesDir, dir: &Path, locked: &LockedModule) {
-    let modules_dir = modules_dir.clone();
-    let dir = dir.to_owned();
-    let locked = locked.clone();
-    run_blocking(move || SharedFileList::default().save(&modules_dir, &dir, &locked)).await;
 }
 
 /// The saved list of the files that have this `hash`.

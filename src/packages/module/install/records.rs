@@ -28,7 +28,7 @@ const RECORDS_NAME: &str = "records.json";
 
 /// Records which package `install` has installed or accepted for one module call. The package had
 /// no hard links at that time.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct InstallRecord {
     /// The SHA-256 of the source in `modules.json`. The text itself is not stored, because it may
     /// contain secrets (promise 5).
@@ -57,9 +57,7 @@ impl InstallRecord {
         Self {
             source_sha256: Sha256Digest::compute(entry.source.as_bytes()).to_string(),
             version: entry.version.as_ref().map(ToString::to_string),
-            hash: None,
-            commit: None,
-            fingerprint: None,
+            ..Self::default()
         }
     }
 

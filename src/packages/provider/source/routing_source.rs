@@ -97,22 +97,11 @@ impl PackageSource for RoutingSource {
 /// files and install directories keep the alias, as with the tools (facts/providers 1.17).
 #[derive(Debug)]
 pub(crate) struct AliasSource {
-    source: Box<dyn PackageSource>,
-    backend_host: Hostname,
+    pub(crate) source: Box<dyn PackageSource>,
+    pub(crate) backend_host: Hostname,
 }
 
 impl AliasSource {
-    /// Wraps `source`, or returns it unchanged if there is no `backend_host`.
-    pub(crate) fn wrap(
-        source: Box<dyn PackageSource>,
-        backend_host: Option<&Hostname>,
-    ) -> Box<dyn PackageSource> {
-        match backend_host {
-            Some(host) => Box::new(Self { source, backend_host: host.clone() }),
-            None => source,
-        }
-    }
-
     fn real_addr(&self, addr: &ProviderAddr) -> ProviderAddr {
         addr.resolve_alias(Some(&self.backend_host))
     }
