@@ -145,11 +145,9 @@ ErrorKind::Usage.error("no mirror is specified").hint(format!(
     pub fn choose_temp_dir_for_mirror(&self, dir: &Path) -> Result<(), Diagnostic> {
         let temp_dir = temp_dir(self.environment);
         if resolve(&temp_dir).starts_with(resolve(dir)) {
+            let name = temp_dir.user_display();
             return Err(ErrorKind::Usage
-                .error(format!(
-                    "the temporary directory `{}` is in the mirror",
-                    temp_dir.user_display()
-                ))
+                .error(format!("the temporary directory `{name}` is in the mirror"))
                 .hint("temporary files can contain secrets; set `TMPDIR` to another directory"));
         }
 

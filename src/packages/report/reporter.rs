@@ -44,9 +44,8 @@ impl WarningMode {
 
     /// Like [`Self::log`], for a warning with hints.
     pub fn warn(self, warning: &Diagnostic) {
-        match self {
-            Self::Show => warning.warn(),
-            Self::Hide => {}
+        if self == Self::Show {
+            warning.warn();
         }
     }
 }

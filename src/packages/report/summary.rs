@@ -334,8 +334,7 @@ impl Summary {
 
     /// The number of modules with this action. Provider packages do not count.
     pub fn count_modules(&self, action: Action) -> usize {
-        let modules = self.modules.iter();
-        modules.filter(|outcome| outcome.action == action).count()
+        self.modules.iter().filter(|outcome| outcome.action == action).count()
     }
 
     /// The total size of the packages with this `action`, and whether all sizes were known.
@@ -347,11 +346,9 @@ impl Summary {
 
     /// All failures, starting with those of packages.
     pub fn errors(&self) -> impl Iterator<Item = &Diagnostic> {
-        self.packages
-            .iter()
-            .filter_map(|outcome| outcome.error.as_ref())
-            .chain(self.modules.iter().filter_map(|outcome| outcome.error.as_ref()))
-            .chain(&self.failures)
+        let packages = self.packages.iter().filter_map(|outcome| outcome.error.as_ref());
+        let modules = self.modules.iter().filter_map(|outcome| outcome.error.as_ref());
+        packages.chain(modules).chain(&self.failures)
     }
 
     /// Like [`Self::errors`], without the rest of the summary.

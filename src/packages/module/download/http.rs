@@ -257,12 +257,9 @@ impl HttpModuleDownloader {
         let checksum_url =
             Url::parse(checksum_file).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
         let not_http = || {
-            let error = format!(
-                "the checksum file `{}` is not on a web server",
-                redact_and_truncate(checksum_file)
-            );
+            let file = redact_and_truncate(checksum_file);
             ErrorKind::Local
-                .error(error)
+                .error(format!("the checksum file `{file}` is not on a web server"))
                 .hint("use an https URL, or write `checksum=sha256:DIGEST`")
         };
         let checksum_url = self.http.url_with_credentials(&checksum_url.ok_or_else(not_http)?);

@@ -314,8 +314,7 @@ impl<'g> CachedModuleFetcher<'g> {
     }
 
     fn copies_for(&self, origin: &ModulePackageSource) -> PackageCopies {
-        let mut copies = self.copies.lock();
-        Arc::clone(copies.entry(origin.key()).or_default())
+        Arc::clone(self.copies.lock().entry(origin.key()).or_default())
     }
 
     /// Returns a copy of the package that this run has already written, or fetches a new copy into

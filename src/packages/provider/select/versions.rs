@@ -4,7 +4,7 @@ use provender_foundation::address::{ProviderAddr, ProviderRequest};
 use provender_foundation::diagnostic::{Diagnostic, notice};
 use provender_foundation::secret::excerpt;
 use provender_foundation::version::Prereleases;
-use provender_protocols::registry::AvailableVersion;
+use provender_protocols::registry::{AvailableVersion, AvailableVersions};
 
 use crate::provider::select::version_selection::{no_matching_version, versions_error};
 use crate::provider::source::PackageSource;
@@ -43,15 +43,10 @@ pub async fn list_versions(
 }
 
 /// Reports the registry's warnings, and the versions that were skipped.
-pub fn report_registry_warnings(
-    addr: &ProviderAddr,
-    available: &provender_protocols::registry::AvailableVersions,
-) {
+pub fn report_registry_warnings(addr: &ProviderAddr, available: &AvailableVersions) {
     for warning in &available.warnings {
-        tracing::warn!(
-            "the registry has a warning about `{addr}`: {}",
-            one_line_excerpt(warning, 500)
-        );
+        let text = one_line_excerpt(warning, 500);
+        tracing::warn!("the registry has a warning about `{addr}`: {text}");
     }
 
     let hidden = available.warning_count - available.warnings.len();

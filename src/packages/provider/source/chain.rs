@@ -196,10 +196,6 @@ impl MergedVersions {
         self.diagnostics.unparsable.extend(available.unparsable.iter().cloned());
         self.diagnostics.unparsable_count += available.unparsable_count;
     }
-
-    fn into_available(self) -> AvailableVersions {
-        AvailableVersions { versions: self.versions.into_values().collect(), ..self.diagnostics }
-    }
 }
 
 /// The error for a provider that no source has: a single error that explains it, or else the list
@@ -291,7 +287,8 @@ impl PackageSource for SourceChain {
         if merged.versions.is_empty() {
             return Err(provider_not_found(addr, &matching, not_found));
         }
-        Ok(Arc::new(merged.into_available()))
+        let versions = merged.versions.into_values().collect();
+        Ok(Arc::new(AvailableVersions { versions, ..merged.diagnostics }))
     }
 
     async fn package_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
