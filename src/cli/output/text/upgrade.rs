@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use provender_foundation::diagnostic::{Diagnostic, notice, warning};
+use provender_foundation::diagnostic::{Diagnostic, notice};
 use provender_packages::report::{WriteMode, format_names, pluralize};
 use provender_project::{ChangeDetails, VersionChange};
 use provender_upgrade::{
@@ -115,10 +115,9 @@ fn print_blockers(report: &UpgradeReport, printer: &Printer) {
     // A provider with unknown constraints already has a warning, with a hint.
     let rows = own_rows(report).into_iter().filter(|row| !row.is_held_by_unknown_constraints());
     for (sentence, remedy) in held_back_sentences(rows) {
-        if let Some(remedy) = remedy {
-            warning!("{sentence}").hint(remedy).warn();
-        } else {
-            notice!("{sentence}");
+        match remedy {
+            Some(remedy) => notice!("{sentence}; {remedy}"),
+            None => notice!("{sentence}"),
         }
     }
 
