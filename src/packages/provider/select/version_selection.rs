@@ -245,8 +245,9 @@ impl<'a> VersionCandidates<'a> {
 
         // A mirror does not list what it denies.
         let unlisted = self.available.unlisted.keys().rev();
-        let newest = constraints.matching(unlisted, prereleases).next();
-        if let Some(version) = newest.filter(|_| *kind == RequirementKind::Required) {
+        if *kind == RequirementKind::Required
+            && let Some(version) = constraints.matching(unlisted, prereleases).next()
+        {
             self.check_denial(version).await?;
         }
 
