@@ -245,9 +245,8 @@ impl<'a> VersionCandidates<'a> {
 
         // A mirror does not list what it denies.
         let unlisted = self.available.unlisted.keys().rev();
-        if *kind == RequirementKind::Required
-            && let Some(version) = constraints.matching(unlisted, prereleases).next()
-        {
+        let newest = constraints.matching(unlisted, prereleases).next();
+        if let (Some(version), RequirementKind::Required) = (newest, kind) {
             self.check_denial(version).await?;
         }
 
