@@ -94,7 +94,7 @@ impl Reader<'_> {
                 read_bool(&name, item)?;
             }
             ("registry_protocols", Tool::Tofu) => {
-                self.add_unsupported(TofuSetting::RegistryProtocols, item)
+                self.add_unsupported(TofuSetting::RegistryProtocols, item);
             }
             (name, _) if IGNORED_SETTINGS.contains(&name) => {}
             (_, _) => {

@@ -115,10 +115,8 @@ fn print_blockers(report: &UpgradeReport, printer: &Printer) {
     // A provider with unknown constraints already has a warning, with a hint.
     let rows = own_rows(report).into_iter().filter(|row| !row.is_held_by_unknown_constraints());
     for (sentence, remedy) in held_back_sentences(rows) {
-        match remedy {
-            Some(remedy) => notice!("{sentence}; {remedy}"),
-            None => notice!("{sentence}"),
-        }
+        let remedy = remedy.map(|remedy| format!("; {remedy}")).unwrap_or_default();
+        notice!("{sentence}{remedy}");
     }
 
     for line in unchecked_lines(own_rows(report), 0) {
