@@ -272,7 +272,8 @@ mod tests {
     #[test]
     fn untranslated_command_lines_get_a_hint() {
         for (line, expected) in [
-            ("p providers", "providers lock"),
+            ("p providers", "`provender tree`"),
+            ("p ci", "`provender install --locked`"),
             ("p serve --port=1 --listen :2", "remove `--port`"),
             ("p install -upgrade", "`--upgrade`"),
             ("p lock -platform=linux_amd64", "`--platform=linux_amd64`"),

@@ -1,4 +1,6 @@
-//! `diff`: the lock files of two revisions. No test has a registry, since `diff` needs none.
+//! `diff`: the lock files of two revisions. Without a changed module, it needs no registry.
+
+mod findings;
 
 use std::fs;
 

@@ -19,11 +19,11 @@ use super::browser::Browser;
 use super::damage_check::wait_for_home;
 use super::pages::write_catalog;
 
-const MODULE_PAGE: &str = "-/modules/registry.example.test/acme/vpc/aws";
+pub(super) const MODULE_PAGE: &str = "-/modules/registry.example.test/acme/vpc/aws";
 const SIGN_OUT: &str = "header nav button";
 
 /// A module as `terraform-docs` documents it. Only versions 2 and later have the submodule.
-fn module_files(version: &str) -> Vec<ArchiveEntry> {
+pub(super) fn module_files(version: &str) -> Vec<ArchiveEntry> {
     let long_type = format!("object({{<br/>{}}})", "    name = optional(string)<br/>".repeat(200));
     let readme = format!(
         "See [the notes](#notes).\n\n| Name | Type |\n|---|---|\n\
@@ -46,7 +46,7 @@ fn module_files(version: &str) -> Vec<ArchiveEntry> {
     files
 }
 
-fn serve_module(versions: &[&str]) -> (Fixture, MirrorServer) {
+pub(super) fn serve_module(versions: &[&str]) -> (Fixture, MirrorServer) {
     let mut fixture = Fixture::standard();
     mirror_module_files(&mut fixture, "mirror", versions, &module_files);
     let server = MirrorServer::start(&fixture.cx, "mirror");

@@ -8,6 +8,7 @@ pub(super) mod keys_and_usage;
 mod listing;
 mod module_page;
 mod modules;
+mod offers;
 mod open_packages;
 mod operation;
 mod pages;

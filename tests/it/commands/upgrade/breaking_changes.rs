@@ -12,7 +12,7 @@ use provender_test_support::module::versioned_call;
 use provender_test_support::repository::git_init;
 use provender_test_support::{Outcome, Reply};
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
-use serde_json::json;
+use serde_json::{Value, json};
 
 const OLD: &str = r#"
 variable "cluster_name" { default = "" }
@@ -43,12 +43,12 @@ output "id" { value = 1 }
 "#;
 
 /// The arguments with which a call satisfies both [`OLD`] and [`NEW`].
-const FITTING: &str = "subnet_ids = []\nproviders = { net.peer = net }\n";
+pub(crate) const FITTING: &str = "subnet_ids = []\nproviders = { net.peer = net }\n";
 
 type Files<'f> = &'f [(&'f str, &'f str)];
 
 /// A registry whose `acme/far/any` has these files in 1.0.0 and 2.0.0.
-fn with_releases(old: Files<'_>, new: Files<'_>) -> Fixture {
+pub(super) fn with_releases(old: Files<'_>, new: Files<'_>) -> Fixture {
     let fixture = registry_with_remote_module();
     publish_module_releases(&fixture, "far", &[("1.0.0", ""), ("2.0.0", "")]);
 
@@ -60,31 +60,37 @@ fn with_releases(old: Files<'_>, new: Files<'_>) -> Fixture {
     fixture
 }
 
-fn with_breaking_release() -> Fixture {
+pub(crate) fn with_breaking_release() -> Fixture {
     with_releases(&[("main.tf", OLD)], &[("main.tf", NEW)])
 }
 
 /// A call of 1.0.0 whose `arguments` start in line 4.
-fn call(name: &str, arguments: &str) -> String {
+pub(crate) fn call(name: &str, arguments: &str) -> String {
     let source = format!("source = \"{HOST}/acme/far/any\"\nversion = \"1.0.0\"");
     format!("module \"{name}\" {{\n{source}\n{arguments}}}\n")
 }
 
 /// A unit with 1.0.0 as its source, whose `rest` starts in line 4.
-fn unit(rest: &str) -> String {
+pub(super) fn unit(rest: &str) -> String {
     format!("terraform {{\n  source = \"tfr://{HOST}/acme/far/any?version=1.0.0\"\n}}\n{rest}")
 }
 
 /// The findings of a dry run, as `KIND NAME FILE:LINE`.
 #[track_caller]
-fn findings(fixture: &Fixture, options: &[&str]) -> Vec<String> {
+pub(crate) fn findings(fixture: &Fixture, options: &[&str]) -> Vec<String> {
     let arguments = [&["--major", "--dry-run", "--json"], options].concat();
     let result = run_upgrade(fixture, &arguments).expect_code(0).result();
-    let upgrades = result["upgrades"].as_array().unwrap();
-    assert!(!upgrades.is_empty());
+    finding_lines(&result["upgrades"])
+}
+
+/// The findings in the JSON `rows` of changed versions.
+#[track_caller]
+pub(crate) fn finding_lines(rows: &Value) -> Vec<String> {
+    let rows = rows.as_array().unwrap();
+    assert!(!rows.is_empty());
 
     let mut lines = Vec::new();
-    for finding in upgrades.iter().filter_map(|row| row["findings"].as_array()).flatten() {
+    for finding in rows.iter().filter_map(|row| row["findings"].as_array()).flatten() {
         let subject = finding.get("name").unwrap_or(&finding["message"]);
         for at in finding["locations"].as_array().unwrap() {
             let line = format!("{} {subject} {}:{}", finding["kind"], at["file"], at["line"]);
@@ -94,7 +100,7 @@ fn findings(fixture: &Fixture, options: &[&str]) -> Vec<String> {
     lines
 }
 
-fn markdown(fixture: &Fixture) -> Outcome {
+pub(super) fn markdown(fixture: &Fixture) -> Outcome {
     run_upgrade(fixture, &["--major", "--dry-run", "--format", "markdown", "-q"]).expect_code(0)
 }
 
@@ -309,12 +315,17 @@ fn calls_in_downloaded_modules_are_not_compared() {
 }
 
 #[test]
-fn unread_old_version_is_reported_as_not_compared() {
+fn without_the_old_version_a_call_is_compared_with_the_new_one() {
     let fixture = with_breaking_release();
     let text = call("far", "cluster_name = 1\n");
     fixture.cx.write("main.tf", &text);
     fixture.run(["lock"]).expect_code(0);
-    let expected = ["not_compared the old version was not read main.tf:1"];
+    let expected = [
+        "removed_argument cluster_name main.tf:4",
+        "missing_input subnet_ids main.tf:1",
+        "missing_provider net.peer main.tf:1",
+        "not_compared the old version was not read main.tf:1",
+    ];
 
     fixture.cx.write("main.tf", text.replace("1.0.0", "2.0.0"));
     assert_eq!(findings(&fixture, &[]), expected);

@@ -1,12 +1,14 @@
 //! `upgrade`, and the summary for pull requests.
 
-mod breaking_changes;
+pub(super) mod breaking_changes;
 mod downgrades;
 mod from;
 #[cfg(unix)]
 mod git;
 mod held_back;
 mod locals;
+mod pull_request;
+mod silent_losses;
 mod stages;
 
 use insta::assert_snapshot;

@@ -1,0 +1,107 @@
+//! What a new version loses without an error from any tool.
+
+use provender_test_support::fixtures::basic::{Fixture, required_providers};
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::upgrade::run_upgrade;
+use provender_test_support::repository::git_init;
+
+use super::breaking_changes::{call, findings, unit, with_releases};
+
+/// A module whose databases lose `ssl`, and get a required `tier`.
+fn with_changed_attributes() -> Fixture {
+    let variable = |attributes| {
+        format!("variable \"dbs\" {{\ntype = map(object({{ {attributes} }}))\ndefault = {{}}\n}}\n")
+    };
+    let old = variable("size = optional(number), ssl = optional(bool), tier = optional(string)");
+    let new = variable("size = optional(number), tier = string");
+    with_releases(&[("main.tf", &old)], &[("main.tf", &new)])
+}
+
+#[test]
+fn attributes_of_a_call_are_compared_where_they_are_known() {
+    let fixture = with_changed_attributes();
+    let locals = "locals {\n  dbs = { a = { ssl = true, tier = \"x\" } }\n}\n";
+
+    for (value, expected) in [
+        (
+            "{ a = { ssl = true, never = 1, tier = \"x\" } }",
+            &["discarded_attribute dbs[*].ssl"][..],
+        ),
+        ("{ a = { ssl = data.a.b.c, tier = data.a.b.d } }", &["discarded_attribute dbs[*].ssl"]),
+        ("local.dbs", &["discarded_attribute dbs[*].ssl"]),
+        ("{ a = { size = 1 } }", &["missing_attribute dbs[*].tier"]),
+        ("{ ssl = { size = 1, tier = \"x\" } }", &[]),
+        ("data.a.b.c", &[]),
+    ] {
+        fixture.cx.write("main.tf", call("far", &format!("dbs = {value}\n")) + locals);
+
+        let expected: Vec<_> = expected.iter().map(|line| format!("{line} main.tf:4")).collect();
+        assert_eq!(findings(&fixture, &[]), expected, "{value}");
+    }
+}
+
+#[test]
+fn discarded_attribute_of_a_unit_is_named_in_the_file_that_sets_it() {
+    let fixture = with_changed_attributes();
+    git_init(&fixture.cx.work_dir());
+    fixture.cx.write("root.hcl", "inputs = {\n  dbs = { a = { ssl = true, tier = \"x\" } }\n}\n");
+    let include = "include { path = \"../root.hcl\" }\n";
+
+    fixture.cx.write("app/terragrunt.hcl", unit(include));
+    assert_eq!(
+        findings(&fixture, &["--root", "app"]),
+        ["discarded_attribute dbs[*].ssl root.hcl:2"]
+    );
+
+    let own = "inputs = { dbs = { a = { tier = \"y\" } } }\n";
+    fixture.cx.write("app/terragrunt.hcl", unit(&format!("{include}{own}")));
+    assert_eq!(findings(&fixture, &["--root", "app"]), [""; 0]);
+}
+
+#[test]
+fn lost_output_is_named_in_the_unit_that_depends_on_it() {
+    let outputs = "output \"url\" { value = 1 }\noutput \"id\" { value = 1 }\n";
+    let fixture =
+        with_releases(&[("main.tf", outputs)], &[("main.tf", "output \"id\" { value = 1 }")]);
+    git_init(&fixture.cx.work_dir());
+    fixture.cx.write("db/terragrunt.hcl", unit(""));
+    fixture.cx.write("other/terragrunt.hcl", unit(""));
+    fixture.cx.write("app/main.tf", "");
+    fixture.cx.write(
+        "app/terragrunt.hcl",
+        r#"inputs = {
+          lost   = dependency.db.outputs.url
+          kept   = dependency.db.outputs.id
+          caught = try(dependency.db.outputs.url, null)
+          other  = dependency.other.outputs.url
+        }
+        dependency "db" {
+          config_path  = "../db"
+          mock_outputs = { url = "mock" }
+        }
+        dependency "other" { config_path = "../other" }
+        "#,
+    );
+
+    assert_eq!(findings(&fixture, &["--root", "db"]), ["removed_output url app/terragrunt.hcl:2"]);
+}
+
+#[test]
+fn constraint_that_an_override_hides_is_named() {
+    for (constraint, is_unmet) in [(">= 1.1.0", true), ("< 2.0.0", false)] {
+        let [old, new] =
+            [">= 1.0", constraint].map(|text| required_providers([("acme/net", text)]));
+        let fixture = with_releases(&[("main.tf", &old)], &[("main.tf", &new)]);
+        let pin = required_providers([("acme/net", "1.0.0")]);
+        let generate = format!(
+            "generate \"versions\" {{\npath = \"versions_override.tf\"\nif_exists = \"overwrite\"\n\
+             contents = <<END\n{pin}\nEND\n}}\n"
+        );
+        fixture.cx.write("terragrunt.hcl", unit(&generate));
+
+        let outcome = run_upgrade(&fixture, &["--major"]).expect_code(0);
+
+        let finding = format!("provider {HOST}/acme/net must now be {constraint}");
+        assert_eq!(outcome.stdout.contains(&finding), is_unmet, "{outcome}");
+    }
+}
