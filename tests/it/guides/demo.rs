@@ -13,7 +13,7 @@ use std::path::Path;
 use provender_test_support::fixtures::real_tool::current_platform;
 use provender_test_support::{InteractiveProcess, TestContext, oauth, tree};
 
-use super::page::{FIRST_STEPS, Page};
+use super::page::Page;
 use super::recipe::program;
 use playground::Playground;
 
@@ -66,7 +66,7 @@ fn suggested_commands_work_without_the_users_settings() {
 
 #[test]
 fn first_steps_work_for_both_tools() {
-    let page = Page::read(FIRST_STEPS);
+    let page = Page::read_first_steps("acme/site/any", "1.2.0");
     let cx = TestContext::new();
     let playground = start_playground(&cx);
     let [paste, ..] = suggested_lines(&playground);

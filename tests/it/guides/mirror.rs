@@ -1,17 +1,17 @@
-//! `docs/guides/mirror.md`, with a second machine that cannot reach the registry.
+//! `docs/guides/mirror.md` and `mirror-upkeep.md`, with a second machine that cannot reach the registry.
 
 use std::fs;
 
 use super::example::{self, PROD, default_tool};
 use super::machine::Machine;
 use super::network::{Network, VPC_MODULE};
-use super::page::{INTRODUCTION, MIRROR_GUIDE, Page, read_text};
+use super::page::{INTRODUCTION, MIRROR_GUIDE, MIRROR_UPKEEP, Page, read_text};
 
 #[test]
 fn commands_work_in_order() {
     let Some(tool) = default_tool() else { return };
     let text = read_text(MIRROR_GUIDE).replace("terraform-aws-modules/vpc/aws", VPC_MODULE);
-    let mut page = Page::parse(MIRROR_GUIDE, &text.replace("random@3.7.1", "random@3.6.3"));
+    let mut page = Page::parse(MIRROR_GUIDE, &text);
     let network = Network::start();
     let laptop = example::adopted(&network, &tool);
     laptop.follow_all(&page.section(INTRODUCTION));
@@ -32,6 +32,10 @@ fn commands_work_in_order() {
 
     network.publish_new_releases();
     laptop.follow_all(&page.section("Choose what to mirror"));
+    page.finish();
+
+    let text = read_text(MIRROR_UPKEEP).replace("random@3.7.1", "random@3.6.3");
+    let mut page = Page::parse(MIRROR_UPKEEP, &text);
     let [list] = page.steps("See what a mirror has");
     assert!(laptop.follow(&list).contains("4.0.0"));
     laptop.follow_all(&page.section("Remove old versions"));

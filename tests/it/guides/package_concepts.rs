@@ -1,11 +1,11 @@
-//! The examples in the concept pages about sources, the cache, mirrors and the server.
+//! The examples in the pages about sources, the cache, mirrors, patterns and the server.
 //!
 //! Each example gets the state that the prose before it describes, usually on a new machine.
 
 use provender_test_support::module::{call, versioned_call};
 use provender_test_support::repository::{create_tagged, git_init};
 use provender_test_support::terraform::RealTool;
-use provender_test_support::{ProviderSpec, Reply, listing};
+use provender_test_support::{ProviderSpec, listing};
 
 use super::example::{DEV, PROD, RANDOM, default_tool};
 use super::machine::Machine;
@@ -54,7 +54,6 @@ fn mirror_contents_shows_real_output() {
 
     check_selection(&mut page, &laptop);
     check_omissions(&mut page, &laptop);
-    check_patterns(&mut page, &laptop);
     check_verify_and_prune(&mut page, &tool);
     page.finish();
 }
@@ -89,20 +88,18 @@ fn check_omissions(page: &mut Transcript, laptop: &Machine<'_>) {
     page.compare(&laptop.fresh_clone(), "Old and broken releases");
 }
 
-fn check_patterns(page: &mut Transcript, laptop: &Machine<'_>) {
-    let network = laptop.network;
-    network.publish_new_releases();
-    page.compare(&laptop.fresh_clone(), "Patterns");
+#[test]
+fn whole_registry_shows_real_output() {
+    let Some(tool) = default_tool() else { return };
+    let mut page = Transcript::read("docs/guides/whole-registry.md");
+    let network = Network::start();
+    let machine = Machine::new(&network, &tool);
 
     network.publish_provider("beta", &["0.1.0-rc1"]);
     let names = ["hashicorp/beta", "hashicorp/null", "hashicorp/random"];
     listing::list(&network.registry, "providers", &names);
-    page.compare(&laptop.fresh_clone(), "Dead matches");
-    page.compare(&laptop.fresh_clone(), "Which registries have a listing");
-
-    let first_page = listing::listing_page("providers", &names, Some(names.len()));
-    network.registry.route("/v1/providers/hashicorp", Reply::json(&first_page));
-    page.compare(&laptop.fresh_clone(), "How a listing is read");
+    page.compare_output(&machine, "Dead matches", "provender mirror 'hashicorp/*' --to mirror");
+    page.finish();
 }
 
 fn check_verify_and_prune(page: &mut Transcript, tool: &RealTool) {
@@ -216,7 +213,7 @@ fn sources_shows_real_output() {
     let machine = after(&laptop, "cd envs/prod && provender install");
     machine.run("echo '# edited' >> .terraform/modules/vpc/main.tf");
     page.compare(&machine, "Changes to installed modules");
-    page.compare(&laptop, "Modules outside a root module");
+    page.compare(&laptop, "Packages outside a root module");
     page.finish();
 }
 

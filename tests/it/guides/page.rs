@@ -15,6 +15,7 @@ pub(super) const CI: &str = "docs/guides/ci.md";
 pub(super) const AIR_GAP: &str = "docs/guides/air-gap.md";
 pub(super) const LOGIN_GUIDE: &str = "docs/guides/login.md";
 pub(super) const MIRROR_GUIDE: &str = "docs/guides/mirror.md";
+pub(super) const MIRROR_UPKEEP: &str = "docs/guides/mirror-upkeep.md";
 pub(super) const ARTIFACTORY_NEXUS: &str = "docs/guides/artifactory-nexus.md";
 pub(super) const OUTDATED_WORKFLOW: &str = "examples/ci/github-outdated.yml";
 pub(super) const UPGRADE_WORKFLOW: &str = "examples/ci/github-upgrade.yml";
@@ -38,6 +39,12 @@ pub(super) struct Page {
 impl Page {
     pub(super) fn read(name: &'static str) -> Self {
         Self::parse(name, &read_text(name))
+    }
+
+    /// Reads the first steps, with a module of a local registry in place of the public one.
+    pub(super) fn read_first_steps(module: &str, constraint: &str) -> Self {
+        let text = read_text(FIRST_STEPS).replace("cloudposse/label/null", module);
+        Self::parse(FIRST_STEPS, &text.replace("~> 0.25", constraint))
     }
 
     /// Reads a workflow from `examples`, as a page with one recipe in its introduction.

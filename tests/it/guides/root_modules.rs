@@ -216,8 +216,7 @@ fn security_page_shows_real_output() {
 
     reader.run("mkdir ~/ci && touch ~/ci/provender.hcl");
     reader.follow("Limits");
-    reader.run("unset PROVENDER_TOOL && echo '# edited' >>.terraform/modules/vpc/main.tf");
-    reader.compare("What verify checks");
+    reader.run("unset PROVENDER_TOOL");
 
     // This hash sorts first, so the list looks as if `init` had written it.
     reader.write("forged", "    \"h1:++++V0pJb7Yx1qKs9mWc4uRfZ2eHn8LdA6gTy5oBvXk=\",\n");

@@ -1,6 +1,6 @@
 //! The commands in the pages that no test runs.
 
-use super::page::{CI, LOGIN_GUIDE, MIRROR_GUIDE, OUTDATED_WORKFLOW, README, UPGRADE_WORKFLOW};
+use super::page::{CI, FIRST_STEPS, MIRROR_GUIDE, OUTDATED_WORKFLOW, README, UPGRADE_WORKFLOW};
 
 const BUILD_ON_GITHUB: &str = "cargo install --locked --git ${{ vars.PROVENDER_GIT }} \
                                --rev ${{ vars.PROVENDER_REV }} provender";
@@ -21,6 +21,6 @@ pub(super) const SKIPPED: &[(&str, &str, &str)] = &[
     (CI, "curl -fsS -o /tmp/terraform.zip \\", "needs the internet"),
     (OUTDATED_WORKFLOW, BUILD_ON_GITHUB, "builds the program"),
     (UPGRADE_WORKFLOW, BUILD_ON_GITHUB, "builds the program"),
-    (LOGIN_GUIDE, "provender auth install-helper", "needs a keyring"),
+    (FIRST_STEPS, "provender login registry.example.com", "needs a browser"),
     (MIRROR_GUIDE, "rsync -a --delete mirror/ build-host:/srv/mirror/", "needs another host"),
 ];

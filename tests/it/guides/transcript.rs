@@ -78,17 +78,14 @@ impl Transcript {
 
         for example in text.split("\n$ ").skip(1) {
             let (command, shown) = example.split_once('\n').unwrap_or((example, ""));
-            let outcome = machine.try_run(&format!("exec 2>&1\n{command}"));
-
-            let mut printed = outcome.stdout.lines().map(mask);
-            for line in shown.lines().filter(|line| !line.is_empty() && *line != ELLIPSIS) {
-                let expected = mask(&adapt(machine, line));
-                assert!(printed.any(|own| own == expected), "no `{line}` in\n{outcome}");
-            }
-
-            let shows_error = shown.lines().any(|line| line.starts_with("error: "));
-            assert_eq!(outcome.code != 0, shows_error, "`{command}`\n{outcome}");
+            assert_prints(machine, command, shown);
         }
+    }
+
+    /// Like [`Self::compare`], for the next `text` block of a section, which lacks its command.
+    #[track_caller]
+    pub(super) fn compare_output(&mut self, machine: &Machine<'_>, section: &str, command: &str) {
+        assert_prints(machine, command, &self.take(section, "text"));
     }
 
     /// Asserts that the test has taken every block that shows output.
@@ -179,6 +176,20 @@ impl<'a> Reader<'a> {
     pub(super) fn finish(self) {
         self.page.finish();
     }
+}
+
+#[track_caller]
+fn assert_prints(machine: &Machine<'_>, command: &str, shown: &str) {
+    let outcome = machine.try_run(&format!("exec 2>&1\n{command}"));
+
+    let mut printed = outcome.stdout.lines().map(mask);
+    for line in shown.lines().filter(|line| !line.is_empty() && *line != ELLIPSIS) {
+        let expected = mask(&adapt(machine, line));
+        assert!(printed.any(|own| own == expected), "no `{line}` in\n{outcome}");
+    }
+
+    let shows_error = shown.lines().any(|line| line.starts_with("error: "));
+    assert_eq!(outcome.code != 0, shows_error, "`{command}`\n{outcome}");
 }
 
 /// A shown line as `machine` would print it.
