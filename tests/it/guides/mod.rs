@@ -20,6 +20,7 @@ mod artifactory_nexus;
 mod changes;
 mod ci;
 mod demo;
+mod diff;
 mod first_steps;
 mod inner_sources;
 mod login;
