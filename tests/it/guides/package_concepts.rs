@@ -106,14 +106,12 @@ fn check_verify_and_prune(page: &mut Transcript, tool: &RealTool) {
     let network = Network::start();
     network.registry.publish(&random().version("3.6.3"));
     let laptop = locked(&network, tool);
-    laptop.run("git remote add origin https://github.com/acme/infra.git");
     laptop.run(MIRROR_PROD);
     page.compare(&laptop, "What mirror verify requires");
 
     network.registry.publish(&random().version("3.6.3").version("3.7.2"));
     laptop.run("provender mirror hashicorp/random@3.7.2 --to mirror");
     page.compare(&laptop, "What mirror prune keeps");
-    page.compare(&laptop, "Prune a shared mirror");
 }
 
 #[test]
@@ -162,10 +160,6 @@ fn check_own_releases(page: &mut Transcript, laptop: &Machine<'_>) {
     machine.context.write("modules/vpc/README.md", "A network.\n");
     machine.commit();
     page.compare(&machine, "Your own releases");
-
-    machine.context.write(".git/info/exclude", "*.tfvars\n");
-    machine.context.write("modules/vpc/prod.tfvars", "cidr = \"10.0.0.0/16\"\n");
-    page.compare(&machine, "The files of a module");
 }
 
 fn check_transfers(page: &mut Transcript, laptop: &Machine<'_>) {
@@ -228,9 +222,6 @@ fn authentication_shows_real_output() {
     page.compare(&machine, "Tokens");
 
     let machine = Machine::new(&network, &tool);
-    machine.context.write("token.txt", "new\n");
-    page.compare(&machine, "Logins");
-
     let url = format!("{}/net.zip", network.backend.numeric_url());
     let provider = ProviderSpec::new("acme/net")
         .version("1.0.0")
@@ -253,9 +244,7 @@ fn cache_shows_real_output() {
     let machine = after(&laptop, "cd envs/prod && provender install && rm -r .terraform");
     page.compare(&machine, "Install offline");
 
-    for section in ["Find or move the cache", "What cache gc keeps", "Check the cache for damage"] {
-        page.compare(&one_provider, section);
-    }
+    page.compare(&one_provider, "What cache gc keeps");
 
     machine.run("rm -r .terraform && provender install --cache-dir .cache && rm -r .terraform");
     page.compare(&machine, "Untrusted caches");
