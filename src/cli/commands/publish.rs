@@ -7,13 +7,13 @@ use clap::{ArgGroup, Args};
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_mirror::publish::{
-    KeyConfirmation, MigrationReport, MigrationRequest, PublishReport, PublishRequest,
-    SourceRegistryKey, migrate, publish,
+    MigrationReport, MigrationRequest, PublishReport, PublishRequest, SourceRegistryKey, migrate,
+    publish,
 };
 
 use crate::args::write_mode;
-use crate::commands::mirror::new_key_policy;
-use crate::output::{AnyReport, confirm_keys, is_interactive};
+use crate::commands::mirror::{confirmation, new_key_policy};
+use crate::output::{AnyReport, confirm_keys};
 use crate::session::Session;
 
 #[derive(Debug, Args)]
@@ -77,13 +77,7 @@ impl PublishArgs {
         from: &str,
     ) -> Result<MigrationReport, Diagnostic> {
         let ask = |keys: &[SourceRegistryKey]| confirm_keys(&session.printer, keys);
-        let keys = if self.accept_new_keys {
-            KeyConfirmation::Given
-        } else if is_interactive() {
-            KeyConfirmation::Ask(&ask)
-        } else {
-            KeyConfirmation::Unavailable
-        };
+        let keys = confirmation(self.accept_new_keys, &ask);
 
         let mirror = self.mirror.as_deref();
         let mode = write_mode(self.dry_run);

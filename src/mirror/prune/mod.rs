@@ -52,16 +52,16 @@ pub struct PruneRequest<'a> {
     /// Whether to remove unused versions that another program has added.
     pub include_adopted: bool,
     pub mode: UpdateMode,
-    pub confirmation: Confirmation<'a>,
+    pub confirmation: Confirmation<'a, ListedEntry>,
 }
 
-/// How the user agrees to a removal. A preview needs no confirmation.
-#[derive(Clone, Copy)]
-pub enum Confirmation<'a> {
+/// How the user agrees to a list of items, such as entries to remove or keys to trust. A preview needs
+/// no confirmation.
+pub enum Confirmation<'a, T> {
     Given,
-    /// Shows these entries to the user, and asks.
-    Ask(&'a dyn Fn(&[ListedEntry]) -> BoxFuture<'static, bool>),
-    /// There is no terminal, so the command fails.
+    /// Shows these items to the user, and asks.
+    Ask(&'a dyn Fn(&[T]) -> BoxFuture<'static, bool>),
+    /// There is no terminal, so a command that needs the confirmation fails.
     Unavailable,
 }
 

@@ -32,7 +32,7 @@ pub struct DeleteRequest<'a> {
     /// The location of the mirror; `None` to use the configured mirror.
     pub mirror: Option<&'a str>,
     pub mode: WriteMode,
-    pub confirmation: Confirmation<'a>,
+    pub confirmation: Confirmation<'a, ListedEntry>,
 }
 
 /// The version that `mirror delete` has removed, or would remove.
@@ -85,7 +85,7 @@ pub async fn delete(
     let first = entries.first().ok_or_else(|| not_deletable(request.release, &location))?;
     let dry_run = request.mode == WriteMode::DryRun;
     if !dry_run {
-        confirm(request.confirmation, &entries).await?;
+        confirm(&request.confirmation, &entries).await?;
         for (snapshot, entry) in &mut targets {
             delete_entry(&mirror, snapshot, entry, rules).await?;
         }
@@ -239,7 +239,7 @@ async fn delete_strays(
 }
 
 async fn confirm(
-    confirmation: Confirmation<'_>,
+    confirmation: &Confirmation<'_, ListedEntry>,
     entries: &[ListedEntry],
 ) -> Result<(), Diagnostic> {
     match confirmation {

@@ -28,8 +28,8 @@ pub use command::{PublishReport, PublishRequest, publish};
 pub use delete::{DeleteReport, DeleteRequest, delete};
 pub use id::ReleaseId;
 pub use migrate::{
-    KeyConfirmation, MigratedMatches, MigratedPackage, MigratedVersion, MigrationReport,
-    MigrationRequest, SourceRegistryKey, migrate,
+    MigratedMatches, MigratedPackage, MigratedVersion, MigrationReport, MigrationRequest,
+    SourceRegistryKey, migrate,
 };
 pub use release::{CheckedRelease, ExclusionReason, UncheckedRelease};
 pub use store::{PublishAction, StoreError};

@@ -4,16 +4,18 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
+use futures_util::future::BoxFuture;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, shell};
 
 use provender_foundation::address::DirPattern;
 use provender_mirror::providers::ExistingPackageCheck;
 use provender_mirror::trust::NewKeyPolicy;
-use provender_mirror::{Destination, MirrorTargets, Overwrite, UpdateMode};
+use provender_mirror::{Confirmation, Destination, MirrorTargets, Overwrite, UpdateMode};
 use provender_packages::context::Recursion;
 use provender_packages::provider::SignaturePolicy;
 
 use crate::args::{PreviewArgs, VariableArgs};
+use crate::output::is_interactive;
 use crate::run_arguments::HintArguments;
 use crate::session::{CommandOptions, Session};
 
@@ -175,6 +177,20 @@ pub(super) fn signature_policy(is_required: bool) -> SignaturePolicy {
 
 pub(crate) fn new_key_policy(accepts: bool) -> NewKeyPolicy {
     if accepts { NewKeyPolicy::Accept } else { NewKeyPolicy::Refuse }
+}
+
+/// How the user confirms: by an option such as `--yes`, or else by `ask` if there is a terminal.
+pub(crate) fn confirmation<T>(
+    yes: bool,
+    ask: &dyn Fn(&[T]) -> BoxFuture<'static, bool>,
+) -> Confirmation<'_, T> {
+    if yes {
+        Confirmation::Given
+    } else if is_interactive() {
+        Confirmation::Ask(ask)
+    } else {
+        Confirmation::Unavailable
+    }
 }
 
 pub(super) fn overwrite(replace: bool) -> Overwrite {

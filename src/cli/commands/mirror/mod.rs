@@ -10,7 +10,7 @@ mod verify;
 use clap::{Args, Subcommand};
 
 pub(crate) use add::parse_address;
-pub(super) use args::new_key_policy;
+pub(super) use args::{confirmation, new_key_policy};
 
 use provender_foundation::diagnostic::Diagnostic;
 

@@ -3,17 +3,16 @@
 use std::time::Duration;
 
 use clap::Args;
-use futures_util::future::BoxFuture;
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_mirror::list::ListedEntry;
 use provender_mirror::publish::{DeleteReport, DeleteRequest, delete};
-use provender_mirror::{Confirmation, PruneReport, PruneRequest};
+use provender_mirror::{PruneReport, PruneRequest};
 use provender_settings::parse_duration;
 
 use crate::args::{MirrorArg, MirrorOperand, PreviewArgs, write_mode};
-use crate::commands::mirror::args::{TargetArgs, update_mode};
-use crate::output::{confirm_delete, confirm_prune, is_interactive};
+use crate::commands::mirror::args::{TargetArgs, confirmation, update_mode};
+use crate::output::{confirm_delete, confirm_prune};
 use crate::session::{CommandOptions, Session};
 
 const DAY: Duration = Duration::from_hours(24);
@@ -129,19 +128,5 @@ impl DeleteArgs {
             confirmation: confirmation(self.yes, &ask),
         };
         Box::pin(delete(session, &request)).await
-    }
-}
-
-/// How a removal is confirmed: by `--yes`, or else by `ask` if there is a terminal.
-fn confirmation(
-    yes: bool,
-    ask: &dyn Fn(&[ListedEntry]) -> BoxFuture<'static, bool>,
-) -> Confirmation<'_> {
-    if yes {
-        Confirmation::Given
-    } else if is_interactive() {
-        Confirmation::Ask(ask)
-    } else {
-        Confirmation::Unavailable
     }
 }

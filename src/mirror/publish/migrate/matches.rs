@@ -15,10 +15,10 @@ use provender_packages::report::{WriteMode, pluralize};
 use crate::publish::id::{ReleaseAddress, check_own_host};
 use crate::publish::migrate::providers::{SourceRegistryProvider, confirm_keys};
 use crate::publish::migrate::{
-    KeyConfirmation, MigratedPackage, Migration, MigrationRequest, MigrationRun, SourceRegistryKey,
+    MigratedPackage, Migration, MigrationRequest, MigrationRun, SourceRegistryKey,
 };
 use crate::requirements::{PatternMatches, warn_if_only_providers};
-use crate::{MatchCount, OmissionReason, OmittedPackages};
+use crate::{Confirmation, MatchCount, OmissionReason, OmittedPackages};
 
 /// If the target fails for this many packages in a row, the rest of their namespace is not tried.
 /// A token may still publish to other namespaces.
@@ -74,7 +74,7 @@ pub(super) async fn move_matches(
     let moves: Vec<_> = providers.chain(modules).map(plan).collect::<Result<_, _>>()?;
 
     let progress = MigrationProgress::default();
-    Box::pin(progress.move_providers(&moves, request.keys, run.jobs)).await?;
+    Box::pin(progress.move_providers(&moves, &request.keys, run.jobs)).await?;
     Box::pin(progress.move_modules(&moves, run.jobs)).await;
 
     let mut omitted = run.omitted.take();
@@ -156,7 +156,7 @@ impl MigrationProgress {
     async fn move_providers(
         &self,
         moves: &[Migration<'_>],
-        confirmation: KeyConfirmation<'_>,
+        confirmation: &Confirmation<'_, SourceRegistryKey>,
         jobs: usize,
     ) -> Result<(), Diagnostic> {
         let providers = stream::iter(moves).map(|package| self.read_provider(package));

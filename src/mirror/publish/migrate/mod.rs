@@ -15,7 +15,6 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::rc::Rc;
 
-use futures_util::future::BoxFuture;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tokio::sync::{Mutex, Semaphore};
@@ -35,7 +34,7 @@ use crate::publish::id::{ReleaseAddress, invalid};
 use crate::publish::release::ReleaseFiles;
 use crate::publish::target::PublishTarget;
 use crate::publish::{CheckedRelease, PublishAction, ReleaseId, UncheckedRelease};
-use crate::{OmissionReason, OmittedPackages, PackageName};
+use crate::{Confirmation, OmissionReason, OmittedPackages, PackageName};
 
 /// The most versions that are downloaded at once. Each takes disk space.
 const MAX_JOBS: usize = 8;
@@ -48,18 +47,9 @@ pub struct MigrationRequest<'a> {
     pub from: &'a str,
     /// The mirror to store the releases in; `None` to upload to the host of the new address.
     pub mirror: Option<&'a str>,
-    pub keys: KeyConfirmation<'a>,
+    /// How the user accepts the signing keys of former releases that the mirror has not pinned.
+    pub keys: Confirmation<'a, SourceRegistryKey>,
     pub mode: WriteMode,
-}
-
-/// How the user accepts the keys that have signed the former releases of a provider.
-#[derive(Clone, Copy)]
-pub enum KeyConfirmation<'a> {
-    Given,
-    /// Shows these keys to the user, and asks.
-    Ask(&'a dyn Fn(&[SourceRegistryKey]) -> BoxFuture<'static, bool>),
-    /// There is no terminal, so the command fails unless the mirror has pinned all keys.
-    Unavailable,
 }
 
 /// A key that has signed releases in the former registry.
@@ -202,7 +192,7 @@ pub async fn migrate(
         ReleaseAddress::Module(addr) => Box::pin(package.move_module(addr)).await?,
         ReleaseAddress::Provider(addr) => {
             let former = Box::pin(package.read_provider(addr)).await?;
-            providers::confirm_keys(&package.unconfirmed_keys(&former), request.keys).await?;
+            providers::confirm_keys(&package.unconfirmed_keys(&former), &request.keys).await?;
             Box::pin(package.move_provider(former)).await
         }
     };

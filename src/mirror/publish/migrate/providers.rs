@@ -19,13 +19,11 @@ use crate::catalog::VerifiedKey;
 use crate::providers::separate_platforms;
 use crate::publish::ReleaseId;
 use crate::publish::id::invalid;
-use crate::publish::migrate::{
-    KeyConfirmation, MigratedPackage, Migration, PreparedVersion, SourceRegistryKey,
-};
+use crate::publish::migrate::{MigratedPackage, Migration, PreparedVersion, SourceRegistryKey};
 use crate::publish::provider_check::{ProviderManifest, listed_archives};
 use crate::publish::release::{ReleaseFiles, ReleaseManifest};
 use crate::publish::target::PublishTarget;
-use crate::{Catalog, Entry, OmissionReason};
+use crate::{Catalog, Confirmation, Entry, OmissionReason};
 
 /// A version with its verified SHA256SUMS. Nothing of it is downloaded yet.
 struct SignedRelease {
@@ -285,17 +283,17 @@ fn former_keys(releases: &[(String, SignedReleaseResult)]) -> Vec<SourceRegistry
 /// unchecked key could let an attacker release them (promise 3).
 pub(super) async fn confirm_keys(
     new: &[SourceRegistryKey],
-    confirmation: KeyConfirmation<'_>,
+    confirmation: &Confirmation<'_, SourceRegistryKey>,
 ) -> Result<(), Diagnostic> {
     if new.is_empty() {
         return Ok(());
     }
 
     match confirmation {
-        KeyConfirmation::Given => Ok(()),
-        KeyConfirmation::Ask(ask) if ask(new).await => Ok(()),
-        KeyConfirmation::Ask(_) => Err(ErrorKind::Local.error("cancelled; nothing was published")),
-        KeyConfirmation::Unavailable => {
+        Confirmation::Given => Ok(()),
+        Confirmation::Ask(ask) if ask(new).await => Ok(()),
+        Confirmation::Ask(_) => Err(ErrorKind::Local.error("cancelled; nothing was published")),
+        Confirmation::Unavailable => {
             let descriptions: Vec<_> = new.iter().map(ToString::to_string).collect();
             let count = pluralize(new.len(), "key");
             Err(ErrorKind::Usage
