@@ -130,6 +130,22 @@ enum HashOutcome {
     Invalid(FindingKind, String),
 }
 
+type HashResult = Result<(PackageHashes, CheckedDetails), PackageError>;
+
+impl HashOutcome {
+    /// Turns a verification failure into [`Self::Invalid`]. Any other failure, such as a failed
+    /// download, stays an error.
+    fn from_result(result: HashResult) -> Result<Self, PackageError> {
+        match result {
+            Ok((hashes, known)) => Ok(Self::Hashes(hashes, known)),
+            Err(failure) if failure.kind() == ErrorKind::Verification => {
+                Ok(Self::Invalid(finding_kind(&failure), with_causes(&failure)))
+            }
+            Err(failure) => Err(failure),
+        }
+    }
+}
+
 impl LockVerifierRun<'_> {
     async fn prepare<'l>(
         &self,
@@ -265,15 +281,11 @@ impl LockVerifierRun<'_> {
         meta: &PackageMeta,
         slot: &WorkerSlot,
     ) -> Result<Arc<HashOutcome>, PackageError> {
-        let examine = || self.compute_hashes(meta, slot);
+        let examine = async || HashOutcome::from_result(self.compute_hashes(meta, slot).await);
         self.hashes.get_or_try_init(meta.id.clone(), examine).await
     }
 
-    async fn compute_hashes(
-        &self,
-        meta: &PackageMeta,
-        slot: &WorkerSlot,
-    ) -> Result<HashOutcome, PackageError> {
+    async fn compute_hashes(&self, meta: &PackageMeta, slot: &WorkerSlot) -> HashResult {
         let id = meta.id.clone();
         match &meta.location {
             PackageLocation::Url(_) | PackageLocation::Stored(_) => self.download(meta, slot).await,
@@ -283,35 +295,22 @@ impl LockVerifierRun<'_> {
             }
             PackageLocation::Directory(path) => {
                 let path = path.clone();
-                match run_blocking(move || UnpackedPackage::open(id, path)).await {
-                    Ok(package) => {
-                        let known =
-                            CheckedDetails { lacks_hash: true, ..CheckedDetails::default() };
-                        let hashes = PackageHashes::Directory(package.h1().clone());
-                        Ok(HashOutcome::Hashes(hashes, known))
-                    }
-                    Err(error) => invalid_or_error(PackageError::Unpacked(error)),
-                }
+                let package = run_blocking(move || UnpackedPackage::open(id, path)).await;
+                let h1 = package.map_err(PackageError::Unpacked)?.h1().clone();
+                let known = CheckedDetails { lacks_hash: true, ..CheckedDetails::default() };
+                Ok((PackageHashes::Directory(h1), known))
             }
         }
     }
 
     /// Downloads the package, which also has to match the mirror's own metadata.
-    async fn download(
-        &self,
-        meta: &PackageMeta,
-        slot: &WorkerSlot,
-    ) -> Result<HashOutcome, PackageError> {
+    async fn download(&self, meta: &PackageMeta, slot: &WorkerSlot) -> HashResult {
         let dir = TempDir::create_private_in(&ConfinedPath::new(&self.check.temp_dir))?;
         let target = dir.path().join("package.zip");
         let file = open_download_file(meta, &target)?;
 
-        let fetching =
-            self.check.downloader.fetch(meta, &target, file, slot, UnpackMode::HashesOnly);
-        let fetched = match fetching.await {
-            Ok(fetched) => fetched,
-            Err(failure) => return invalid_or_error(failure),
-        };
+        let fetched =
+            self.check.downloader.fetch(meta, &target, file, slot, UnpackMode::HashesOnly).await?;
 
         let known = CheckedDetails {
             verdict: Some(fetched.package.verdict().clone()),
@@ -325,10 +324,7 @@ impl LockVerifierRun<'_> {
             drop((fetched, dir));
             contents
         });
-        match contents.await {
-            Ok(contents) => Ok(HashOutcome::Hashes(PackageHashes::Archive { zh, contents }, known)),
-            Err(error) => invalid_or_error(error.into()),
-        }
+        Ok((PackageHashes::Archive { zh, contents: contents.await? }, known))
     }
 
     fn fail(&self, id: &PackageId, failure: PackageError) {
@@ -376,17 +372,7 @@ fn size_on_disk(location: &PackageLocation) -> u64 {
     path.metadata().map_or(0, |metadata| metadata.len())
 }
 
-/// Turns a verification failure into [`HashOutcome::Invalid`]. Any other failure, such as a failed
-/// download, stays an error.
-fn invalid_or_error(failure: PackageError) -> Result<HashOutcome, PackageError> {
-    if failure.kind() != ErrorKind::Verification {
-        return Err(failure);
-    }
-
-    Ok(HashOutcome::Invalid(finding_kind(&failure), with_causes(&failure)))
-}
-
-fn hash_archive(id: &PackageId, path: &Path) -> Result<HashOutcome, PackageError> {
+fn hash_archive(id: &PackageId, path: &Path) -> HashResult {
     let zh = PackageHash::zh(fs::sha256_file(path)?);
     let known = CheckedDetails {
         verdict: Some(Verdict::Unauthenticated),
@@ -394,10 +380,8 @@ fn hash_archive(id: &PackageId, path: &Path) -> Result<HashOutcome, PackageError
         lacks_hash: true,
     };
 
-    match inspect(path, id.addr.ty()) {
-        Ok(contents) => Ok(HashOutcome::Hashes(PackageHashes::Archive { zh, contents }, known)),
-        Err(error) => invalid_or_error(error.into()),
-    }
+    let contents = inspect(path, id.addr.ty())?;
+    Ok((PackageHashes::Archive { zh, contents }, known))
 }
 
 /// Compares the hashes of a package with its lock (facts/providers 3.12, 4.6).
