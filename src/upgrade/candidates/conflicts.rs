@@ -54,12 +54,8 @@ impl UpgradedCalls {
         };
 
         let old = old.map_or(&[][..], |old| &old.constraints);
-        let causes = self.find_causes(constraints, old, search, is_satisfiable);
-        let conflicts = causes.into_iter().map(|(call, constraint)| Conflict {
-            call: call.clone(),
-            reason: describe_conflict(choice, constraint),
-        });
-        conflicts.collect()
+        let describe = |constraint: &Constraint| describe_conflict(choice, constraint);
+        self.find_conflicts(constraints, old, search, is_satisfiable, describe)
     }
 
     /// The calls whose new constraint on the tool contradicts the others.
@@ -74,26 +70,22 @@ impl UpgradedCalls {
             ModuleConstraints::have_common_version(&parsed.collect::<Vec<_>>())
         };
 
-        let causes = self.find_causes(constraints, old, search, is_satisfiable);
-        let conflicts = causes.into_iter().map(|(call, constraint)| Conflict {
-            call: call.clone(),
-            reason: format!(
-                "it needs the tool in version `{}`, which another module excludes",
-                constraint.text
-            ),
-        });
-        conflicts.collect()
+        let describe = |Constraint { text, .. }: &Constraint| {
+            format!("it needs the tool in version `{text}`, which another module excludes")
+        };
+        self.find_conflicts(constraints, old, search, is_satisfiable, describe)
     }
 
     /// Finds the new constraints that conflict with the rest, each with the call that introduced
-    /// it.
-    fn find_causes<'c>(
+    /// it, and the reason that `describe` gives.
+    fn find_conflicts(
         &self,
-        constraints: &'c [Constraint],
+        constraints: &[Constraint],
         old: &[Constraint],
         search: ConflictSearch,
         is_satisfiable: impl Fn(&[Constraint]) -> bool,
-    ) -> Vec<(&CallKey, &'c Constraint)> {
+        describe: impl Fn(&Constraint) -> String,
+    ) -> Vec<Conflict> {
         let old: BTreeSet<_> = old.iter().map(|old| (old.owner(), &old.text)).collect();
 
         let mut accepted = Vec::new();
@@ -112,16 +104,18 @@ impl UpgradedCalls {
             return Vec::new();
         }
 
-        new.retain(|(_, constraint)| {
-            accepted.push((*constraint).clone());
+        let mut conflicts = Vec::new();
+        for (call, constraint) in new {
+            accepted.push(constraint.clone());
             let is_cause = !is_satisfiable(&accepted);
+            if is_cause {
+                conflicts.push(Conflict { call: call.clone(), reason: describe(constraint) });
+            }
             if is_cause || search == ConflictSearch::Single {
                 accepted.pop();
             }
-            is_cause
-        });
-
-        new
+        }
+        conflicts
     }
 }
 
