@@ -25,7 +25,6 @@ use provender_packages::context::{Clients, FetchRules, RunContext};
 use provender_packages::gate::{Purpose, admit_provider};
 use provender_packages::module::{ModuleRecord, ModulesDir, ModulesManifest, is_locked_package};
 use provender_packages::provider::ProvidersDir;
-use provender_packages::report::WarningMode;
 use provender_project::{read_locks, root_requirements};
 
 use crate::denied::{InstalledPackage, RecordedModule, Violation, find_denied};
@@ -324,7 +323,7 @@ impl PostRunAudit<'_> {
             return false;
         }
 
-        root_requirements(&self.checkpoint.root, WarningMode::Hide).is_ok_and(|required| {
+        root_requirements(&self.checkpoint.root).is_ok_and(|required| {
             required.state_only.contains(addr)
                 || (required.has_unread_state && !required.is_known_to_require(addr))
         })

@@ -23,7 +23,6 @@ use provender_foundation::fs::{self, ConfinedPath};
 use provender_foundation::task::boxed;
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::module::{ModulesDir, copy_module, read_module_lock};
-use provender_packages::report::WarningMode;
 use provender_project::{
     ConfigRequirements, SearchMode, check_generating_stacks, may_start_move, read_locks,
     root_requirements,
@@ -332,7 +331,7 @@ impl<'a> CallInstaller<'a> {
 
     /// The requirements of the root module. They are read once, so ask only after the installation.
     fn required(&self) -> Result<&ConfigRequirements, &Diagnostic> {
-        self.required.get_or_init(|| root_requirements(&self.root, WarningMode::Hide)).as_ref()
+        self.required.get_or_init(|| root_requirements(&self.root)).as_ref()
     }
 
     /// The lock file after the installation, like [`Self::required`]; `None` if it is invalid.

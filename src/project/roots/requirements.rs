@@ -306,12 +306,10 @@ impl ConfigRequirements {
     }
 }
 
-/// The requirements of `root`, its installed modules and its local state. Makes no requests.
-pub fn root_requirements(
-    root: &RootModule,
-    warnings: WarningMode,
-) -> Result<ConfigRequirements, Diagnostic> {
-    let mut required = installed_requirements(root, warnings)?;
+/// The requirements of `root`, its installed modules and its local state. Makes no requests, and
+/// prints no warnings.
+pub fn root_requirements(root: &RootModule) -> Result<ConfigRequirements, Diagnostic> {
+    let mut required = installed_requirements(root, WarningMode::Hide)?;
     required.add_state_if_readable(root);
     Ok(required)
 }

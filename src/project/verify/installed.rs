@@ -210,9 +210,7 @@ fn read_configurations(
     roots: &[ConfiguredRoot<'_>],
 ) -> Vec<(ModuleLockResult, Result<ConfigRequirements, Diagnostic>)> {
     let modules: Vec<_> = roots.iter().map(|root| &root.module).collect();
-    parallel_map(&modules, |root| {
-        (read_module_lock(root), root_requirements(root, WarningMode::Hide))
-    })
+    parallel_map(&modules, |root| (read_module_lock(root), root_requirements(root)))
 }
 
 /// The packages of a root module, before their files are read.
