@@ -22,7 +22,7 @@ const MAX_QUOTED_CHARS: usize = 1000;
 
 /// The findings of one changed version, indented to stand below it.
 pub(super) fn finding_lines(impact: &Impact) -> impl Iterator<Item = String> {
-    impact.findings.iter().map(|(finding, locations)| {
+    impact.iter().map(|(finding, locations)| {
         let locations: Vec<_> = locations.iter().map(file_and_line).collect();
         format!("  {} ({})", describe(finding, literal), format_list(&locations))
     })
@@ -54,9 +54,9 @@ pub(super) fn with_impacts(
 
 fn findings_list(impacts: &Impacts, space: usize) -> Lines {
     let mut list = Vec::new();
-    for (change, impact) in impacts.iter().filter(|(_, impact)| !impact.findings.is_empty()) {
+    for (change, impact) in impacts {
         list.push(format!("- {}", describe_upgrade(change)));
-        for (finding, locations) in &impact.findings {
+        for (finding, locations) in impact {
             let locations: Vec<_> = locations.iter().map(|at| code(&file_and_line(at))).collect();
             let locations = shorten_list(format_long_list(&locations));
             list.push(format!("  - {} ({locations})", describe(finding, code)));

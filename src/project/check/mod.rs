@@ -21,11 +21,12 @@ use crate::install::ensure_separate_data_dirs;
 use crate::lock::{LockRequest, Merges, lock_resolved, resolve_for_lock};
 use crate::resolve::{ModuleReadMode, ResolvedRoot};
 use crate::roots::{
-    ConfiguredRoot, NamedRoot, SearchMode, SelectedRoots, UnlockedUnits, explain_other_tool,
+    ConfiguredRoot, NamedRoot, SearchMode, SelectedRoots, SourcePool, UnlockedUnits,
+    explain_other_tool,
 };
 use crate::verify::{
     PublishedTargets, UNTRUSTED_CHECKOUT, VerifiedModules, check_published,
-    is_unreachable_without_mirror, source_pool,
+    is_unreachable_without_mirror,
 };
 
 pub use report::CheckReport;
@@ -54,11 +55,11 @@ pub async fn check(context: &RunContext<'_>) -> Result<CheckReport, Diagnostic> 
     let named: Vec<_> = (roots.iter())
         .map(|root| NamedRoot { name: root.name.clone(), module: root.module.clone() })
         .collect();
-    let install_sources = source_pool(configured, &named, FetchRules::INSTALL)?;
+    let install_sources = SourcePool::for_roots(configured, &named, FetchRules::INSTALL)?;
     let install_roots = install_sources.attach(named.iter().cloned());
     let has_age_rules = roots.iter().any(|root| root.source.policy().rules.can_hold_back());
     let dated = if has_age_rules { named.clone() } else { Vec::new() };
-    let date_sources = source_pool(&trusted, &dated, UNTRUSTED_CHECKOUT)?;
+    let date_sources = SourcePool::for_roots(&trusted, &dated, UNTRUSTED_CHECKOUT)?;
 
     // A selected root module that lacks its module lock gets an error, and needs no note.
     let mut targets = Box::pin(PublishedTargets::new(&trusted, named, search, &[])).await?;

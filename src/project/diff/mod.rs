@@ -39,7 +39,7 @@ use crate::diff::moved::{MovedEntries, compare_calls};
 use crate::diff::pins::add_pinned_versions;
 use crate::diff::snapshot::{FileBytes, Repository, Snapshot, name_in};
 use crate::diff::unlocked::UnlockedSearch;
-use crate::impact::{FindingRow, Impact, Impacts};
+use crate::impact::{FindingRow, Impacts};
 use crate::roots::{NamedRoot, name_roots};
 
 /// What differs between the lock files of two revisions. Root modules are named by their paths from
@@ -100,7 +100,7 @@ impl Serialize for DiffChanges {
             new: change.new.as_ref(),
             content: change.content.as_ref(),
             roots: &details.roots,
-            findings: self.impacts.get(change).map(Impact::rows).unwrap_or_default(),
+            findings: FindingRow::for_change(&self.impacts, change),
         }))
     }
 }

@@ -39,8 +39,7 @@ pub(super) async fn compare_calls(
     moved: &[&MovedEntries],
 ) -> Result<(Impacts, Vec<String>), Diagnostic> {
     let context = &context.without_network_mirror_option();
-    let dirs = roots.iter().map(|root| (root.module.dir.as_path(), root.module.tool));
-    let sources = SourcePool::new(context, dirs, FetchRules::RESOLVE)?;
+    let sources = SourcePool::for_roots(context, &roots, FetchRules::RESOLVE)?;
 
     let mut roots = sources.attach(roots);
     let mut downloads = Downloads::default();

@@ -10,12 +10,9 @@ use crate::changes::VersionChange;
 /// The impact of each upgrade of a module that the user's own files call.
 pub type Impacts = BTreeMap<VersionChange, Impact>;
 
-/// What one change of a version means for all of its calls.
-#[derive(Debug, Default)]
-pub struct Impact {
-    /// Each finding once, with all lines that it concerns.
-    pub findings: BTreeMap<Finding, BTreeSet<FileLine>>,
-}
+/// What one change of a version means for all of its calls: each finding once, with all lines that it
+/// concerns.
+pub type Impact = BTreeMap<Finding, BTreeSet<FileLine>>;
 
 /// A way in which an upgrade breaks a call.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
@@ -74,8 +71,10 @@ pub struct FindingRow<'r> {
     locations: &'r BTreeSet<FileLine>,
 }
 
-impl Impact {
-    pub fn rows(&self) -> Vec<FindingRow<'_>> {
-        self.findings.iter().map(|(finding, locations)| FindingRow { finding, locations }).collect()
+impl<'r> FindingRow<'r> {
+    /// The rows of one change; empty if it breaks nothing.
+    pub fn for_change(impacts: &'r Impacts, change: &VersionChange) -> Vec<Self> {
+        let findings = impacts.get(change).into_iter().flatten();
+        findings.map(|(finding, locations)| Self { finding, locations }).collect()
     }
 }

@@ -154,7 +154,7 @@ impl ImpactSearch {
             let file = fs::to_slash_string(&fs::relative_path(&self.base_dir, &path));
 
             let impact = self.impacts.entry(change.clone()).or_default();
-            let lines = impact.findings.entry(finding).or_default();
+            let lines = impact.entry(finding).or_default();
             lines.insert(FileLine { file, line: location.line });
         }
     }

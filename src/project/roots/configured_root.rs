@@ -230,6 +230,16 @@ impl SourcePool {
         Ok(sources)
     }
 
+    /// Like [`Self::new`], for the directories and tools of `roots`.
+    pub(crate) fn for_roots(
+        context: &RunContext<'_>,
+        roots: &[NamedRoot],
+        fetch_rules: FetchRules<'_>,
+    ) -> Result<Self, Diagnostic> {
+        let dirs = roots.iter().map(|root| (root.module.dir.as_path(), root.module.tool));
+        Self::new(context, dirs, fetch_rules)
+    }
+
     /// Pairs the root modules with their sources. They come in the order of [`Self::new`].
     pub(crate) fn attach(
         &self,

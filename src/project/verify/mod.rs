@@ -147,7 +147,7 @@ async fn check_installed(
 ) -> Result<VerifyReport, Diagnostic> {
     // Installed files can usually be verified without fetching their packages.
     let fetch_rules = FetchRules { allows_missing_mirror: true, ..FetchRules::INSTALL };
-    let sources = source_pool(context, roots, fetch_rules)?;
+    let sources = SourcePool::for_roots(context, roots, fetch_rules)?;
     let cache = context.existing_cache();
     let verifier = InstalledVerifier {
         roots: sources.attach(roots.iter().cloned()),
@@ -220,7 +220,7 @@ pub(crate) async fn check_published(
         });
     }
 
-    let sources = source_pool(context, &roots, UNTRUSTED_CHECKOUT)?;
+    let sources = SourcePool::for_roots(context, &roots, UNTRUSTED_CHECKOUT)?;
     let temp_dir = context.temp_dir();
     modules.resolve_and_add(&sources.attach(roots), context.settings.jobs, &temp_dir).await;
 
@@ -254,16 +254,6 @@ pub(crate) fn is_unreachable_without_mirror(
     report.errors().iter().any(|error| error.kind() == ErrorKind::Remote)
         && context.settings.source_mirror().is_none()
         && context.installs_from_mirror()
-}
-
-/// The sources of `roots`, to be attached in the same order.
-pub(crate) fn source_pool(
-    context: &RunContext<'_>,
-    roots: &[NamedRoot],
-    fetch_rules: FetchRules<'_>,
-) -> Result<SourcePool, Diagnostic> {
-    let dirs = roots.iter().map(|root| (root.module.dir.as_path(), root.module.tool));
-    SourcePool::new(context, dirs, fetch_rules)
 }
 
 /// The platforms of each lock file, according to its own project files.

@@ -9,7 +9,7 @@ use serde::{Serialize, Serializer};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_packages::report::{WriteMode, pluralize};
 use provender_project::{
-    DependencyRelease, FindingRow, Impact, Impacts, RunSummary, VersionChange, VersionChanges,
+    DependencyRelease, FindingRow, Impacts, RunSummary, VersionChange, VersionChanges,
 };
 
 use crate::apply::changelog::Changelog;
@@ -118,7 +118,7 @@ impl Serialize for UpgradeReport {
             old: change.old.as_ref(),
             new: change.new.as_ref(),
             roots: &details.roots,
-            findings: self.impacts.get(change).map(Impact::rows).unwrap_or_default(),
+            findings: FindingRow::for_change(&self.impacts, change),
         });
 
         let document = UpgradeDocument {
