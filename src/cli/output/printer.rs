@@ -163,13 +163,13 @@ impl Printer {
 
     /// Prints a result on stdout, even with `-q`.
     pub(crate) fn output(&self, lines: impl Into<Lines>) {
-        self.write_stdout(&lines.into().to_string());
+        self.document(&lines.into().to_string());
     }
 
     /// Like [`Self::output`], for text that people read: names are bold instead of quoted.
     pub(crate) fn result(&self, lines: impl Into<Lines>) {
         let styled = |line: String| result_line(&line, self.options.stdout_colour) + "\n";
-        self.write_stdout(&lines.into().into_iter().map(styled).collect::<String>());
+        self.document(&lines.into().into_iter().map(styled).collect::<String>());
     }
 
     /// Like [`Self::result`], for sentences, which wrap in a terminal.
@@ -228,7 +228,7 @@ impl Printer {
 
     fn write_json(&self, document: serde_json::Result<String>) {
         match document {
-            Ok(document) => self.write_stdout(&format!("{}\n", sanitize_json(&document))),
+            Ok(document) => self.document(&format!("{}\n", sanitize_json(&document))),
             Err(error) => self.record_write_error(error.into()),
         }
     }
@@ -253,10 +253,6 @@ impl Printer {
 
     /// Prints trusted text, such as a man page, on stdout without escaping.
     pub(crate) fn document(&self, text: &str) {
-        self.write_stdout(text);
-    }
-
-    fn write_stdout(&self, text: &str) {
         // A closed pipe means that the reader has stopped reading, which is not an error.
         if let Err(error) = self.without_bars(|| Self::write(&self.stdout, text))
             && error.kind() != io::ErrorKind::BrokenPipe
