@@ -392,98 +392,7 @@ impl ProviderMirrorRun<'_> {
             None
         }
     }
-}
 
-/// Makes the checks for adding a registry's package to `catalog` that need no download. Returns a
-/// catalog with only this package, for its index files. It has no `h1:` hash and no verified size,
-/// so it must not be stored.
-///
-/// Fails if the package does not come from a registry, its signature or signer is not accepted, or
-/// it contradicts `catalog`.
-pub fn preview_package(
-    catalog: &Catalog,
-    meta: &PackageMeta,
-    trust: &TrustPolicy,
-) -> Result<Catalog, Diagnostic> {
-    let PackageExpectation::Registry(expected) = meta.expectation() else {
-        return Err(TrustError::Unsigned.into());
-    };
-    trust.for_adding_to(catalog).check_signer(&meta.id.addr, expected.shasums.signer())?;
-
-    let sha256 = expected.announced;
-    let size = meta.size.unwrap_or(0);
-    let addition = addition(meta, sha256, size, PackageHash::zh(sha256), expected.verdict()?);
-
-    // A separate document cannot list the other archives of an unsigned version. Such a version stays
-    // unsigned in the catalog, so only the digest has to agree.
-    let stored = catalog.release(&meta.id.version);
-    let mut checked = addition.clone();
-    if stored.is_some_and(|release| !release.has_checksums())
-        && meta.shasums().is_some_and(ReleaseChecksums::may_be_separate)
-    {
-        checked.remove_checksums();
-    }
-    checked.check(catalog, Overwrite::Refuse)?;
-
-    let mut preview = Catalog::new(catalog.id.clone());
-    addition.apply(&mut preview, Overwrite::Refuse)?;
-    Ok(preview)
-}
-
-fn finished(addition: PendingPackage, action: Action) -> (PackageOutcome, Option<PendingPackage>) {
-    let verdict = Some(addition.package.verdict.clone());
-    let size = Some(addition.package.size);
-    (PackageOutcome::new(addition.id.clone(), action, verdict, size), Some(addition))
-}
-
-fn foreign_name(job: &PackageJob) -> Option<&AdoptedArchivePath> {
-    job.provider.catalog.package(&job.id)?.1.foreign_name.as_ref()
-}
-
-fn package_file(job: &PackageJob, sha256: Sha256Digest, size: u64) -> PackageFile {
-    let path = stored_archive(&job.id, foreign_name(job));
-    PackageFile { sha256, ..PackageFile::unread(&job.id, path, size) }
-}
-
-fn addition(
-    meta: &PackageMeta,
-    sha256: Sha256Digest,
-    size: u64,
-    h1: PackageHash,
-    verdict: Verdict,
-) -> PendingPackage {
-    let id = meta.id.clone();
-    let (filename, reported) =
-        if let ExpectedChecksums::Registry { filename, packages, .. } = &meta.checksums {
-            (filename.clone(), packages.clone())
-        } else {
-            (id.archive_name(), BTreeMap::new())
-        };
-    let package =
-        ProviderPackage { filename, verdict, ..ProviderPackage::new(&id, sha256, size, h1) };
-
-    let key = meta.shasums().and_then(VerifiedKey::from_checksums);
-    let checksums = meta.shasums().map(|sums| Checksums {
-        document: sums.verified.document().to_vec(),
-        signature: sums.signature.clone(),
-        key: key.as_ref().map(|key| key.record().digest()),
-        signed_at: key.as_ref().and_then(VerifiedKey::signed_at),
-        reported,
-    });
-
-    let separate_platforms = meta.shasums().map(|sums| sums.separate_platforms.clone());
-    PendingPackage {
-        id,
-        package,
-        released: None,
-        protocols: meta.protocols.clone(),
-        checksums: checksums.map(Arc::new),
-        separate_platforms: separate_platforms.unwrap_or_default(),
-        key,
-    }
-}
-
-impl ProviderMirrorRun<'_> {
     /// Whether a package in the catalog can be kept without asking its source.
     pub(super) fn is_sufficient(&self, provider: &ProviderState, id: &PackageId) -> bool {
         let MirrorProviderWriter { source, trust, options, .. } = self.writer;
@@ -573,5 +482,94 @@ impl ProviderMirrorRun<'_> {
     pub(super) fn accepts_unsigned(&self, job: &PackageJob) -> bool {
         job.provider.trust.check_signer(&job.id.addr, None).is_ok()
             && self.writer.downloader.accepts(&Verdict::Unauthenticated)
+    }
+}
+
+/// Makes the checks for adding a registry's package to `catalog` that need no download. Returns a
+/// catalog with only this package, for its index files. It has no `h1:` hash and no verified size,
+/// so it must not be stored.
+///
+/// Fails if the package does not come from a registry, its signature or signer is not accepted, or
+/// it contradicts `catalog`.
+pub fn preview_package(
+    catalog: &Catalog,
+    meta: &PackageMeta,
+    trust: &TrustPolicy,
+) -> Result<Catalog, Diagnostic> {
+    let PackageExpectation::Registry(expected) = meta.expectation() else {
+        return Err(TrustError::Unsigned.into());
+    };
+    trust.for_adding_to(catalog).check_signer(&meta.id.addr, expected.shasums.signer())?;
+
+    let sha256 = expected.announced;
+    let size = meta.size.unwrap_or(0);
+    let addition = addition(meta, sha256, size, PackageHash::zh(sha256), expected.verdict()?);
+
+    // A separate document cannot list the other archives of an unsigned version. Such a version stays
+    // unsigned in the catalog, so only the digest has to agree.
+    let stored = catalog.release(&meta.id.version);
+    let mut checked = addition.clone();
+    if stored.is_some_and(|release| !release.has_checksums())
+        && meta.shasums().is_some_and(ReleaseChecksums::may_be_separate)
+    {
+        checked.remove_checksums();
+    }
+    checked.check(catalog, Overwrite::Refuse)?;
+
+    let mut preview = Catalog::new(catalog.id.clone());
+    addition.apply(&mut preview, Overwrite::Refuse)?;
+    Ok(preview)
+}
+
+fn finished(addition: PendingPackage, action: Action) -> (PackageOutcome, Option<PendingPackage>) {
+    let verdict = Some(addition.package.verdict.clone());
+    let size = Some(addition.package.size);
+    (PackageOutcome::new(addition.id.clone(), action, verdict, size), Some(addition))
+}
+
+fn foreign_name(job: &PackageJob) -> Option<&AdoptedArchivePath> {
+    job.provider.catalog.package(&job.id)?.1.foreign_name.as_ref()
+}
+
+fn package_file(job: &PackageJob, sha256: Sha256Digest, size: u64) -> PackageFile {
+    let path = stored_archive(&job.id, foreign_name(job));
+    PackageFile { sha256, ..PackageFile::unread(&job.id, path, size) }
+}
+
+fn addition(
+    meta: &PackageMeta,
+    sha256: Sha256Digest,
+    size: u64,
+    h1: PackageHash,
+    verdict: Verdict,
+) -> PendingPackage {
+    let id = meta.id.clone();
+    let (filename, reported) =
+        if let ExpectedChecksums::Registry { filename, packages, .. } = &meta.checksums {
+            (filename.clone(), packages.clone())
+        } else {
+            (id.archive_name(), BTreeMap::new())
+        };
+    let package =
+        ProviderPackage { filename, verdict, ..ProviderPackage::new(&id, sha256, size, h1) };
+
+    let key = meta.shasums().and_then(VerifiedKey::from_checksums);
+    let checksums = meta.shasums().map(|sums| Checksums {
+        document: sums.verified.document().to_vec(),
+        signature: sums.signature.clone(),
+        key: key.as_ref().map(|key| key.record().digest()),
+        signed_at: key.as_ref().and_then(VerifiedKey::signed_at),
+        reported,
+    });
+
+    let separate_platforms = meta.shasums().map(|sums| sums.separate_platforms.clone());
+    PendingPackage {
+        id,
+        package,
+        released: None,
+        protocols: meta.protocols.clone(),
+        checksums: checksums.map(Arc::new),
+        separate_platforms: separate_platforms.unwrap_or_default(),
+        key,
     }
 }

@@ -15,6 +15,11 @@ use crate::monitoring::damage::CATALOG_REMEDY;
 use crate::routing::routes::Service;
 use crate::settings::{BaseUrl, ClientSettings, HostKind};
 
+const HEADER: &str = "\n# Your token for the mirror. Keep this file private.\n";
+
+/// The token that hides a registry's real one. It opens nothing.
+const PLACEHOLDER: &str = "none";
+
 impl ClientSettings {
     /// A file for `~/.terraform.d`. With `host` blocks the tools verify signatures, and `providers
     /// lock` works (facts/serving 6.1).
@@ -61,64 +66,7 @@ impl ClientSettings {
 
         Some(lines.concat())
     }
-}
 
-fn damaged_comment(id: &CatalogId) -> String {
-    format!(
-        "# The catalog `{id}` is damaged, so its packages cannot be installed.\n\
-         # The mirror's operator has to {}.\n\
-         # Get this file again afterwards.\n",
-        CATALOG_REMEDY.replace("; ", ";\n# ")
-    )
-}
-
-fn network_mirror_comment(url: &BaseUrl) -> String {
-    format!(
-        r#"# Or add this to your own CLI configuration, which takes all providers from the mirror:
-#   provider_installation {{
-#     network_mirror {{
-#       url = "{url}"
-#     }}
-#   }}
-"#
-    )
-}
-
-/// Renders the `host` block that redirects a registry to the mirror. The block replaces service
-/// discovery, so it names both services (facts/modules 6.2).
-fn host_block(host: &Hostname, url: &BaseUrl) -> String {
-    let providers = Service::Providers.path(host.for_comparison());
-    let modules = Service::Modules.path(host.for_comparison());
-
-    format!(
-        r#"host "{host}" {{
-  services = {{
-    "providers.v1" = "{url}{providers}"
-    "modules.v1"   = "{url}{modules}"
-  }}
-}}
-"#
-    )
-}
-
-/// Says how to get the packages of a host that has no `host` block.
-fn direct_host_comment(host: &Hostname, offers: &str, url: &BaseUrl) -> String {
-    let install = url.install_command();
-    format!(
-        "# {host} {offers} other services, such as remote state or login.\n\
-         # Redirecting it would hide them, so `init` asks it directly, with your own token.\n\
-         # To take its packages from the mirror, run {install}.\n\
-         # If you need none of those services, get this file with `?include={host}`\n\
-         # (`--include` for `provender mirror settings`).\n"
-    )
-}
-
-const HEADER: &str = "\n# Your token for the mirror. Keep this file private.\n";
-
-/// The token that hides a registry's real one. It opens nothing.
-const PLACEHOLDER: &str = "none";
-
-impl ClientSettings {
     /// Renders the `credentials` blocks for a mirror that needs no token. Without them, the tools
     /// would send a private registry's token to the mirror that stands in for it (promise 5).
     pub(crate) fn placeholder_credentials(&self, url: &BaseUrl) -> String {
@@ -192,6 +140,56 @@ impl ClientSettings {
              extraHeader = Authorization: Basic {login}\n"
         )
     }
+}
+
+fn damaged_comment(id: &CatalogId) -> String {
+    format!(
+        "# The catalog `{id}` is damaged, so its packages cannot be installed.\n\
+         # The mirror's operator has to {}.\n\
+         # Get this file again afterwards.\n",
+        CATALOG_REMEDY.replace("; ", ";\n# ")
+    )
+}
+
+fn network_mirror_comment(url: &BaseUrl) -> String {
+    format!(
+        r#"# Or add this to your own CLI configuration, which takes all providers from the mirror:
+#   provider_installation {{
+#     network_mirror {{
+#       url = "{url}"
+#     }}
+#   }}
+"#
+    )
+}
+
+/// Renders the `host` block that redirects a registry to the mirror. The block replaces service
+/// discovery, so it names both services (facts/modules 6.2).
+fn host_block(host: &Hostname, url: &BaseUrl) -> String {
+    let providers = Service::Providers.path(host.for_comparison());
+    let modules = Service::Modules.path(host.for_comparison());
+
+    format!(
+        r#"host "{host}" {{
+  services = {{
+    "providers.v1" = "{url}{providers}"
+    "modules.v1"   = "{url}{modules}"
+  }}
+}}
+"#
+    )
+}
+
+/// Says how to get the packages of a host that has no `host` block.
+fn direct_host_comment(host: &Hostname, offers: &str, url: &BaseUrl) -> String {
+    let install = url.install_command();
+    format!(
+        "# {host} {offers} other services, such as remote state or login.\n\
+         # Redirecting it would hide them, so `init` asks it directly, with your own token.\n\
+         # To take its packages from the mirror, run {install}.\n\
+         # If you need none of those services, get this file with `?include={host}`\n\
+         # (`--include` for `provender mirror settings`).\n"
+    )
 }
 
 /// Explains how to give Terragrunt a token for its own downloads. A real `credentials` block for
