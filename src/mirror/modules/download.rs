@@ -4,8 +4,6 @@
 //! unpack: the versions of registries, directories in buckets, OCI artifacts, and packages that a
 //! server redirects to.
 
-use std::path::Path;
-
 use provender_foundation::address::{Getter, ModuleAddr, PackageSubdir, RemoteModule};
 use provender_foundation::archive::{SkippedEntries, check_size};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
@@ -242,7 +240,6 @@ pub async fn is_release_unchanged(
 pub(crate) async fn repair_module(
     origins: &ModuleResolver,
     mirror: &Mirror,
-    temporary: &Path,
     file: &PackageFile,
 ) -> Result<(), Diagnostic> {
     let mut snapshot = mirror.read(&file.catalog).await?;
@@ -251,7 +248,7 @@ pub(crate) async fn repair_module(
         |entry: &&Entry| entry.files(&catalog.id).iter().any(|stored| stored.sha256 == file.sha256);
     let Some(entry) = catalog.get(&file.entry).filter(has_file) else { return Ok(()) };
 
-    let scratch = ScratchDir::new(temporary);
+    let scratch = ScratchDir::new(&origins.downloader.git.temp_dir);
     let dir = scratch.next_path().await?;
     fs::create_dir_all(&dir)?;
 

@@ -327,8 +327,7 @@ impl<'a> Verifier<'a> {
         let providers =
             MirrorProviderWriter { mirror, source, downloader, trust: &self.trust, options };
 
-        let temp_dir = &self.context.temp_dir();
-        let repairer = MirrorRepairer { providers, modules: &clients.modules, temp_dir };
+        let repairer = MirrorRepairer { providers, modules: &clients.modules };
         Ok(repairer.apply(repairs).await)
     }
 }

@@ -6,7 +6,6 @@
 //! version has no origin, and is left as it is.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::task::run_blocking;
@@ -27,7 +26,6 @@ pub(crate) struct MirrorRepairer<'a> {
     /// the packages that are present.
     pub(crate) providers: MirrorProviderWriter<'a>,
     pub(crate) modules: &'a ModuleResolver,
-    pub(crate) temp_dir: &'a Path,
 }
 
 impl MirrorRepairer<'_> {
@@ -127,8 +125,7 @@ impl MirrorRepairer<'_> {
             if let Some(id) = file.package_id() {
                 packages.insert(id);
             } else {
-                let repaired =
-                    repair_module(self.modules, self.providers.mirror, self.temp_dir, file);
+                let repaired = repair_module(self.modules, self.providers.mirror, file);
                 errors.extend(repaired.await.err());
             }
         }
