@@ -140,7 +140,7 @@ jobs:
           awk -v version="$version" '/^## / { found = $2 == version; next } found' "$name/CHANGELOG.md" >notes.md
       - name: Check the digests and join them
         run: cd package && sha256sum --check -- *.sha256 && cat -- *.sha256 >SHA256SUMS && rm -- *.sha256
-      - uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
+      - uses: actions/attest-build-provenance@4d101475d8b20a2381f78447822ac1eab6504dd8 # v4.2.2
         with:
           subject-checksums: package/SHA256SUMS
       # This comes last, so that a failed check leaves no draft. `gh` publishes the release only after its uploads.
