@@ -77,7 +77,7 @@ impl PublishArgs {
         from: &str,
     ) -> Result<MigrationReport, Diagnostic> {
         let ask = |keys: &[SourceRegistryKey]| confirm_keys(&session.printer, keys);
-        let keys = confirmation(self.accept_new_keys, &ask);
+        let keys = &confirmation(self.accept_new_keys, &ask);
 
         let mirror = self.mirror.as_deref();
         let mode = write_mode(self.dry_run);

@@ -74,7 +74,7 @@ pub(super) async fn move_matches(
     let moves: Vec<_> = providers.chain(modules).map(plan).collect::<Result<_, _>>()?;
 
     let progress = MigrationProgress::default();
-    Box::pin(progress.move_providers(&moves, &request.keys, run.jobs)).await?;
+    Box::pin(progress.move_providers(&moves, request.keys, run.jobs)).await?;
     Box::pin(progress.move_modules(&moves, run.jobs)).await;
 
     let mut omitted = run.omitted.take();

@@ -48,7 +48,7 @@ pub struct MigrationRequest<'a> {
     /// The mirror to store the releases in; `None` to upload to the host of the new address.
     pub mirror: Option<&'a str>,
     /// How the user accepts the signing keys of former releases that the mirror has not pinned.
-    pub keys: Confirmation<'a, SourceRegistryKey>,
+    pub keys: &'a Confirmation<'a, SourceRegistryKey>,
     pub mode: WriteMode,
 }
 
@@ -192,7 +192,7 @@ pub async fn migrate(
         ReleaseAddress::Module(addr) => Box::pin(package.move_module(addr)).await?,
         ReleaseAddress::Provider(addr) => {
             let former = Box::pin(package.read_provider(addr)).await?;
-            providers::confirm_keys(&package.unconfirmed_keys(&former), &request.keys).await?;
+            providers::confirm_keys(&package.unconfirmed_keys(&former), request.keys).await?;
             Box::pin(package.move_provider(former)).await
         }
     };
