@@ -40,18 +40,18 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--version', '--version', [CompletionResultType]::ParameterName, 'Print version')
             [CompletionResult]::new('install', 'install', [CompletionResultType]::ParameterValue, 'Install providers and modules, as `terraform init` does')
             [CompletionResult]::new('lock', 'lock', [CompletionResultType]::ParameterValue, 'Lock providers, for several platforms at once, and modules')
+            [CompletionResult]::new('verify', 'verify', [CompletionResultType]::ParameterValue, 'Verify lock files and installed packages')
+            [CompletionResult]::new('mirror', 'mirror', [CompletionResultType]::ParameterValue, 'Add providers and modules to a mirror')
+            [CompletionResult]::new('login', 'login', [CompletionResultType]::ParameterValue, 'Log in to a registry, also for `terraform` and `tofu`')
             [CompletionResult]::new('check', 'check', [CompletionResultType]::ParameterValue, 'Check the lock files of a pull request')
             [CompletionResult]::new('upgrade', 'upgrade', [CompletionResultType]::ParameterValue, 'Upgrade the versions in the configuration, and lock them')
             [CompletionResult]::new('exec', 'exec', [CompletionResultType]::ParameterValue, 'Run a command whose `terraform init` uses `provender`')
-            [CompletionResult]::new('mirror', 'mirror', [CompletionResultType]::ParameterValue, 'Add providers and modules to a mirror')
             [CompletionResult]::new('outdated', 'outdated', [CompletionResultType]::ParameterValue, 'Show which providers and modules have newer versions')
             [CompletionResult]::new('diff', 'diff', [CompletionResultType]::ParameterValue, 'Show which locked packages differ between git revisions')
             [CompletionResult]::new('tree', 'tree', [CompletionResultType]::ParameterValue, 'Show the modules and providers of a root module as a tree')
             [CompletionResult]::new('list', 'list', [CompletionResultType]::ParameterValue, 'List locked and installed packages, or print an SBOM')
-            [CompletionResult]::new('verify', 'verify', [CompletionResultType]::ParameterValue, 'Verify lock files and installed packages')
             [CompletionResult]::new('serve', 'serve', [CompletionResultType]::ParameterValue, 'Serve a mirror to unmodified `terraform`, `tofu` and `git`')
             [CompletionResult]::new('publish', 'publish', [CompletionResultType]::ParameterValue, 'Publish your own module or provider')
-            [CompletionResult]::new('login', 'login', [CompletionResultType]::ParameterValue, 'Log in to a registry, also for `terraform` and `tofu`')
             [CompletionResult]::new('logout', 'logout', [CompletionResultType]::ParameterValue, 'Remove the stored token of a host')
             [CompletionResult]::new('auth', 'auth', [CompletionResultType]::ParameterValue, 'Manage credentials: `status`, `token`, `install-helper`')
             [CompletionResult]::new('versions', 'versions', [CompletionResultType]::ParameterValue, 'List the available versions of a provider, module or repository')
@@ -160,98 +160,15 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
             break
         }
-        'provender;check' {
-            [CompletionResult]::new('--var', '--var', [CompletionResultType]::ParameterName, 'Set a variable that is used in module sources; repeatable')
-            [CompletionResult]::new('--var-file', '--var-file', [CompletionResultType]::ParameterName, 'File with values of variables, like `terraform.tfvars`; repeatable')
-            [CompletionResult]::new('--allow-env', '--allow-env', [CompletionResultType]::ParameterName, 'Let module sources and Terragrunt units read this environment variable')
-            [CompletionResult]::new('--platform', '--platform', [CompletionResultType]::ParameterName, 'Platforms that must be locked, e.g. `linux_amd64,darwin_arm64`; repeatable [default: those of the project file, or else the current one]')
-            [CompletionResult]::new('--root', '--root', [CompletionResultType]::ParameterName, 'Check only the root module in DIR; repeatable')
-            [CompletionResult]::new('--exclude', '--exclude', [CompletionResultType]::ParameterName, 'Skip directories that match GLOB; repeatable')
-            [CompletionResult]::new('--mirror', '--mirror', [CompletionResultType]::ParameterName, 'Take packages from this mirror, and trust its hashes')
-            [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'Format of the result on stdout')
-            [CompletionResult]::new('--min-age', '--min-age', [CompletionResultType]::ParameterName, 'Only choose releases at least this old, e.g. `7d` or `12h`')
-            [CompletionResult]::new('-j', '-j', [CompletionResultType]::ParameterName, 'Packages to download or check at the same time [default: 24]')
-            [CompletionResult]::new('--jobs', '--jobs', [CompletionResultType]::ParameterName, 'Packages to download or check at the same time [default: 24]')
-            [CompletionResult]::new('--cache-dir', '--cache-dir', [CompletionResultType]::ParameterName, 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user''s cache directory]')
-            [CompletionResult]::new('--ca-file', '--ca-file', [CompletionResultType]::ParameterName, 'Trust these CA certificates besides the system''s; repeatable')
-            [CompletionResult]::new('--client-cert', '--client-cert', [CompletionResultType]::ParameterName, 'Certificate for servers that ask for one; needs `--client-key`')
-            [CompletionResult]::new('--client-key', '--client-key', [CompletionResultType]::ParameterName, 'Private key of `--client-cert`, unencrypted')
-            [CompletionResult]::new('--allow-host', '--allow-host', [CompletionResultType]::ParameterName, 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable')
-            [CompletionResult]::new('--expired-keys', '--expired-keys', [CompletionResultType]::ParameterName, 'How to treat signatures made by expired keys [default: as in Terraform or OpenTofu]')
-            [CompletionResult]::new('-C', '-C ', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
-            [CompletionResult]::new('--chdir', '--chdir', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
-            [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]')
-            [CompletionResult]::new('--tool', '--tool', [CompletionResultType]::ParameterName, 'Tool to act for')
-            [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)')
-            [CompletionResult]::new('--no-mirror', '--no-mirror', [CompletionResultType]::ParameterName, 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)')
-            [CompletionResult]::new('-r', '-r', [CompletionResultType]::ParameterName, 'Search for root modules even with `--root`')
-            [CompletionResult]::new('--recursive', '--recursive', [CompletionResultType]::ParameterName, 'Search for root modules even with `--root`')
-            [CompletionResult]::new('--no-recursive', '--no-recursive', [CompletionResultType]::ParameterName, 'Check only the root module in `--chdir`')
-            [CompletionResult]::new('--no-cache', '--no-cache', [CompletionResultType]::ParameterName, 'Do not read or write the package cache')
-            [CompletionResult]::new('--trust-filenames', '--trust-filenames', [CompletionResultType]::ParameterName, 'Accept archives with unusual file names')
-            [CompletionResult]::new('--offline', '--offline', [CompletionResultType]::ParameterName, 'Do not use the network')
-            [CompletionResult]::new('-q', '-q', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
-            [CompletionResult]::new('--quiet', '--quiet', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
-            [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Print decisions and requests; use twice to add headers (never secrets)')
-            [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Print decisions and requests; use twice to add headers (never secrets)')
-            [CompletionResult]::new('--json', '--json', [CompletionResultType]::ParameterName, 'Short for `--format json`')
-            [CompletionResult]::new('--no-progress', '--no-progress', [CompletionResultType]::ParameterName, 'Do not show progress bars')
-            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
-            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
-            break
-        }
-        'provender;upgrade' {
-            [CompletionResult]::new('--except', '--except', [CompletionResultType]::ParameterName, 'Keep the version of this provider, module, repository or call; repeatable')
-            [CompletionResult]::new('--from', '--from', [CompletionResultType]::ParameterName, 'Take what the root module in DIR has locked, or those below DIR; a newer version stays')
-            [CompletionResult]::new('--platform', '--platform', [CompletionResultType]::ParameterName, 'Platforms to lock, e.g. `linux_amd64,darwin_arm64`; repeatable [default: as for `lock`]')
+        'provender;verify' {
+            [CompletionResult]::new('--lock', '--lock', [CompletionResultType]::ParameterName, 'With `--registry`, verify this lock file instead of a root module''s; takes several files')
             [CompletionResult]::new('--root', '--root', [CompletionResultType]::ParameterName, 'Use the root module in DIR, or if it is none, all below it; repeatable')
             [CompletionResult]::new('--exclude', '--exclude', [CompletionResultType]::ParameterName, 'In a search, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable')
             [CompletionResult]::new('--mirror', '--mirror', [CompletionResultType]::ParameterName, 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]')
             [CompletionResult]::new('--var', '--var', [CompletionResultType]::ParameterName, 'Set a variable that is used in module sources; repeatable')
             [CompletionResult]::new('--var-file', '--var-file', [CompletionResultType]::ParameterName, 'File with values of variables, like `terraform.tfvars`; repeatable')
             [CompletionResult]::new('--allow-env', '--allow-env', [CompletionResultType]::ParameterName, 'Let module sources and Terragrunt units read this environment variable')
-            [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'Format of the result on stdout')
-            [CompletionResult]::new('--min-age', '--min-age', [CompletionResultType]::ParameterName, 'Only choose releases at least this old, e.g. `7d` or `12h`')
-            [CompletionResult]::new('-j', '-j', [CompletionResultType]::ParameterName, 'Packages to download or check at the same time [default: 24]')
-            [CompletionResult]::new('--jobs', '--jobs', [CompletionResultType]::ParameterName, 'Packages to download or check at the same time [default: 24]')
-            [CompletionResult]::new('--cache-dir', '--cache-dir', [CompletionResultType]::ParameterName, 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user''s cache directory]')
-            [CompletionResult]::new('--ca-file', '--ca-file', [CompletionResultType]::ParameterName, 'Trust these CA certificates besides the system''s; repeatable')
-            [CompletionResult]::new('--client-cert', '--client-cert', [CompletionResultType]::ParameterName, 'Certificate for servers that ask for one; needs `--client-key`')
-            [CompletionResult]::new('--client-key', '--client-key', [CompletionResultType]::ParameterName, 'Private key of `--client-cert`, unencrypted')
-            [CompletionResult]::new('--allow-host', '--allow-host', [CompletionResultType]::ParameterName, 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable')
-            [CompletionResult]::new('--expired-keys', '--expired-keys', [CompletionResultType]::ParameterName, 'How to treat signatures made by expired keys [default: as in Terraform or OpenTofu]')
-            [CompletionResult]::new('-C', '-C ', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
-            [CompletionResult]::new('--chdir', '--chdir', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
-            [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]')
-            [CompletionResult]::new('--tool', '--tool', [CompletionResultType]::ParameterName, 'Tool to act for')
-            [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)')
-            [CompletionResult]::new('--denied', '--denied', [CompletionResultType]::ParameterName, 'Only leave the denied releases, for the nearest newer release, or else the nearest older one')
-            [CompletionResult]::new('--major', '--major', [CompletionResultType]::ParameterName, 'Also take new major versions, or minor ones below 1.0, and raise upper bounds')
-            [CompletionResult]::new('--patch', '--patch', [CompletionResultType]::ParameterName, 'Take only patch releases, such as 5.1.2 after 5.1.0')
-            [CompletionResult]::new('--allow-downgrade', '--allow-downgrade', [CompletionResultType]::ParameterName, 'Also lower the packages that stand in the way of a named version, as little as possible')
-            [CompletionResult]::new('-r', '-r', [CompletionResultType]::ParameterName, 'Use all root modules in this directory and below')
-            [CompletionResult]::new('--recursive', '--recursive', [CompletionResultType]::ParameterName, 'Use all root modules in this directory and below')
-            [CompletionResult]::new('--no-recursive', '--no-recursive', [CompletionResultType]::ParameterName, 'Use only the root module in `--chdir`, even if the project file has `recursive = true`')
-            [CompletionResult]::new('--no-mirror', '--no-mirror', [CompletionResultType]::ParameterName, 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)')
-            [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Write nothing, and print a diff of the configuration')
-            [CompletionResult]::new('--check', '--check', [CompletionResultType]::ParameterName, 'Like `--dry-run`, but exit with 11 if a version would change')
-            [CompletionResult]::new('--no-cache', '--no-cache', [CompletionResultType]::ParameterName, 'Do not read or write the package cache')
-            [CompletionResult]::new('--trust-filenames', '--trust-filenames', [CompletionResultType]::ParameterName, 'Accept archives with unusual file names')
-            [CompletionResult]::new('--offline', '--offline', [CompletionResultType]::ParameterName, 'Do not use the network')
-            [CompletionResult]::new('-q', '-q', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
-            [CompletionResult]::new('--quiet', '--quiet', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
-            [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Print decisions and requests; use twice to add headers (never secrets)')
-            [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Print decisions and requests; use twice to add headers (never secrets)')
-            [CompletionResult]::new('--json', '--json', [CompletionResultType]::ParameterName, 'Short for `--format json`')
-            [CompletionResult]::new('--no-progress', '--no-progress', [CompletionResultType]::ParameterName, 'Do not show progress bars')
-            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
-            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
-            break
-        }
-        'provender;exec' {
-            [CompletionResult]::new('--shims', '--shims', [CompletionResultType]::ParameterName, 'Write the shims into DIR instead, for programs that take a path, e.g. `TG_TF_PATH`')
-            [CompletionResult]::new('--mirror', '--mirror', [CompletionResultType]::ParameterName, 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]')
-            [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'Format of the result on stdout')
+            [CompletionResult]::new('--platform', '--platform', [CompletionResultType]::ParameterName, 'Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: the current one, or for `--registry` those of the project file]')
             [CompletionResult]::new('--min-age', '--min-age', [CompletionResultType]::ParameterName, 'Only choose releases at least this old, e.g. `7d` or `12h`')
             [CompletionResult]::new('-j', '-j', [CompletionResultType]::ParameterName, 'Packages to download or check at the same time [default: 24]')
             [CompletionResult]::new('--jobs', '--jobs', [CompletionResultType]::ParameterName, 'Packages to download or check at the same time [default: 24]')
@@ -266,9 +183,14 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--chdir', '--chdir', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
             [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]')
             [CompletionResult]::new('--tool', '--tool', [CompletionResultType]::ParameterName, 'Tool to act for')
+            [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'Format of the result on stdout')
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)')
+            [CompletionResult]::new('--registry', '--registry', [CompletionResultType]::ParameterName, 'Check that every locked hash belongs to a published package; use this for pull requests')
+            [CompletionResult]::new('-r', '-r', [CompletionResultType]::ParameterName, 'Use all root modules in this directory and below')
+            [CompletionResult]::new('--recursive', '--recursive', [CompletionResultType]::ParameterName, 'Use all root modules in this directory and below')
+            [CompletionResult]::new('--no-recursive', '--no-recursive', [CompletionResultType]::ParameterName, 'Use only the root module in `--chdir`, even if the project file has `recursive = true`')
             [CompletionResult]::new('--no-mirror', '--no-mirror', [CompletionResultType]::ParameterName, 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)')
-            [CompletionResult]::new('--json', '--json', [CompletionResultType]::ParameterName, 'json')
+            [CompletionResult]::new('--fix', '--fix', [CompletionResultType]::ParameterName, 'Repair problems if possible, then verify again; lock files are never changed')
             [CompletionResult]::new('--no-cache', '--no-cache', [CompletionResultType]::ParameterName, 'Do not read or write the package cache')
             [CompletionResult]::new('--trust-filenames', '--trust-filenames', [CompletionResultType]::ParameterName, 'Accept archives with unusual file names')
             [CompletionResult]::new('--offline', '--offline', [CompletionResultType]::ParameterName, 'Do not use the network')
@@ -276,6 +198,7 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--quiet', '--quiet', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
             [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Print decisions and requests; use twice to add headers (never secrets)')
             [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Print decisions and requests; use twice to add headers (never secrets)')
+            [CompletionResult]::new('--json', '--json', [CompletionResultType]::ParameterName, 'Short for `--format json`')
             [CompletionResult]::new('--no-progress', '--no-progress', [CompletionResultType]::ParameterName, 'Do not show progress bars')
             [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
             [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
@@ -616,6 +539,151 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
             break
         }
+        'provender;login' {
+            [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'How long to wait for the browser, e.g. `90s`')
+            [CompletionResult]::new('--ca-file', '--ca-file', [CompletionResultType]::ParameterName, 'Trust these CA certificates besides the system''s; repeatable')
+            [CompletionResult]::new('--client-cert', '--client-cert', [CompletionResultType]::ParameterName, 'Certificate for servers that ask for one; needs `--client-key`')
+            [CompletionResult]::new('--client-key', '--client-key', [CompletionResultType]::ParameterName, 'Private key of `--client-cert`, unencrypted')
+            [CompletionResult]::new('-C', '-C ', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
+            [CompletionResult]::new('--chdir', '--chdir', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
+            [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]')
+            [CompletionResult]::new('--tool', '--tool', [CompletionResultType]::ParameterName, 'Tool to act for')
+            [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'Format of the result on stdout')
+            [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)')
+            [CompletionResult]::new('--no-browser', '--no-browser', [CompletionResultType]::ParameterName, 'Print the login URL instead of opening a browser')
+            [CompletionResult]::new('--token-stdin', '--token-stdin', [CompletionResultType]::ParameterName, 'Read a token from standard input; needs HOST')
+            [CompletionResult]::new('--offline', '--offline', [CompletionResultType]::ParameterName, 'Do not use the network')
+            [CompletionResult]::new('-q', '-q', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
+            [CompletionResult]::new('--quiet', '--quiet', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
+            [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Print decisions and requests; use twice to add headers (never secrets)')
+            [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Print decisions and requests; use twice to add headers (never secrets)')
+            [CompletionResult]::new('--json', '--json', [CompletionResultType]::ParameterName, 'Short for `--format json`')
+            [CompletionResult]::new('--no-progress', '--no-progress', [CompletionResultType]::ParameterName, 'Do not show progress bars')
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            break
+        }
+        'provender;check' {
+            [CompletionResult]::new('--var', '--var', [CompletionResultType]::ParameterName, 'Set a variable that is used in module sources; repeatable')
+            [CompletionResult]::new('--var-file', '--var-file', [CompletionResultType]::ParameterName, 'File with values of variables, like `terraform.tfvars`; repeatable')
+            [CompletionResult]::new('--allow-env', '--allow-env', [CompletionResultType]::ParameterName, 'Let module sources and Terragrunt units read this environment variable')
+            [CompletionResult]::new('--platform', '--platform', [CompletionResultType]::ParameterName, 'Platforms that must be locked, e.g. `linux_amd64,darwin_arm64`; repeatable [default: those of the project file, or else the current one]')
+            [CompletionResult]::new('--root', '--root', [CompletionResultType]::ParameterName, 'Check only the root module in DIR; repeatable')
+            [CompletionResult]::new('--exclude', '--exclude', [CompletionResultType]::ParameterName, 'Skip directories that match GLOB; repeatable')
+            [CompletionResult]::new('--mirror', '--mirror', [CompletionResultType]::ParameterName, 'Take packages from this mirror, and trust its hashes')
+            [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'Format of the result on stdout')
+            [CompletionResult]::new('--min-age', '--min-age', [CompletionResultType]::ParameterName, 'Only choose releases at least this old, e.g. `7d` or `12h`')
+            [CompletionResult]::new('-j', '-j', [CompletionResultType]::ParameterName, 'Packages to download or check at the same time [default: 24]')
+            [CompletionResult]::new('--jobs', '--jobs', [CompletionResultType]::ParameterName, 'Packages to download or check at the same time [default: 24]')
+            [CompletionResult]::new('--cache-dir', '--cache-dir', [CompletionResultType]::ParameterName, 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user''s cache directory]')
+            [CompletionResult]::new('--ca-file', '--ca-file', [CompletionResultType]::ParameterName, 'Trust these CA certificates besides the system''s; repeatable')
+            [CompletionResult]::new('--client-cert', '--client-cert', [CompletionResultType]::ParameterName, 'Certificate for servers that ask for one; needs `--client-key`')
+            [CompletionResult]::new('--client-key', '--client-key', [CompletionResultType]::ParameterName, 'Private key of `--client-cert`, unencrypted')
+            [CompletionResult]::new('--allow-host', '--allow-host', [CompletionResultType]::ParameterName, 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable')
+            [CompletionResult]::new('--expired-keys', '--expired-keys', [CompletionResultType]::ParameterName, 'How to treat signatures made by expired keys [default: as in Terraform or OpenTofu]')
+            [CompletionResult]::new('-C', '-C ', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
+            [CompletionResult]::new('--chdir', '--chdir', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
+            [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]')
+            [CompletionResult]::new('--tool', '--tool', [CompletionResultType]::ParameterName, 'Tool to act for')
+            [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)')
+            [CompletionResult]::new('--no-mirror', '--no-mirror', [CompletionResultType]::ParameterName, 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)')
+            [CompletionResult]::new('-r', '-r', [CompletionResultType]::ParameterName, 'Search for root modules even with `--root`')
+            [CompletionResult]::new('--recursive', '--recursive', [CompletionResultType]::ParameterName, 'Search for root modules even with `--root`')
+            [CompletionResult]::new('--no-recursive', '--no-recursive', [CompletionResultType]::ParameterName, 'Check only the root module in `--chdir`')
+            [CompletionResult]::new('--no-cache', '--no-cache', [CompletionResultType]::ParameterName, 'Do not read or write the package cache')
+            [CompletionResult]::new('--trust-filenames', '--trust-filenames', [CompletionResultType]::ParameterName, 'Accept archives with unusual file names')
+            [CompletionResult]::new('--offline', '--offline', [CompletionResultType]::ParameterName, 'Do not use the network')
+            [CompletionResult]::new('-q', '-q', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
+            [CompletionResult]::new('--quiet', '--quiet', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
+            [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Print decisions and requests; use twice to add headers (never secrets)')
+            [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Print decisions and requests; use twice to add headers (never secrets)')
+            [CompletionResult]::new('--json', '--json', [CompletionResultType]::ParameterName, 'Short for `--format json`')
+            [CompletionResult]::new('--no-progress', '--no-progress', [CompletionResultType]::ParameterName, 'Do not show progress bars')
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            break
+        }
+        'provender;upgrade' {
+            [CompletionResult]::new('--except', '--except', [CompletionResultType]::ParameterName, 'Keep the version of this provider, module, repository or call; repeatable')
+            [CompletionResult]::new('--from', '--from', [CompletionResultType]::ParameterName, 'Take what the root module in DIR has locked, or those below DIR; a newer version stays')
+            [CompletionResult]::new('--platform', '--platform', [CompletionResultType]::ParameterName, 'Platforms to lock, e.g. `linux_amd64,darwin_arm64`; repeatable [default: as for `lock`]')
+            [CompletionResult]::new('--root', '--root', [CompletionResultType]::ParameterName, 'Use the root module in DIR, or if it is none, all below it; repeatable')
+            [CompletionResult]::new('--exclude', '--exclude', [CompletionResultType]::ParameterName, 'In a search, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable')
+            [CompletionResult]::new('--mirror', '--mirror', [CompletionResultType]::ParameterName, 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]')
+            [CompletionResult]::new('--var', '--var', [CompletionResultType]::ParameterName, 'Set a variable that is used in module sources; repeatable')
+            [CompletionResult]::new('--var-file', '--var-file', [CompletionResultType]::ParameterName, 'File with values of variables, like `terraform.tfvars`; repeatable')
+            [CompletionResult]::new('--allow-env', '--allow-env', [CompletionResultType]::ParameterName, 'Let module sources and Terragrunt units read this environment variable')
+            [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'Format of the result on stdout')
+            [CompletionResult]::new('--min-age', '--min-age', [CompletionResultType]::ParameterName, 'Only choose releases at least this old, e.g. `7d` or `12h`')
+            [CompletionResult]::new('-j', '-j', [CompletionResultType]::ParameterName, 'Packages to download or check at the same time [default: 24]')
+            [CompletionResult]::new('--jobs', '--jobs', [CompletionResultType]::ParameterName, 'Packages to download or check at the same time [default: 24]')
+            [CompletionResult]::new('--cache-dir', '--cache-dir', [CompletionResultType]::ParameterName, 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user''s cache directory]')
+            [CompletionResult]::new('--ca-file', '--ca-file', [CompletionResultType]::ParameterName, 'Trust these CA certificates besides the system''s; repeatable')
+            [CompletionResult]::new('--client-cert', '--client-cert', [CompletionResultType]::ParameterName, 'Certificate for servers that ask for one; needs `--client-key`')
+            [CompletionResult]::new('--client-key', '--client-key', [CompletionResultType]::ParameterName, 'Private key of `--client-cert`, unencrypted')
+            [CompletionResult]::new('--allow-host', '--allow-host', [CompletionResultType]::ParameterName, 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable')
+            [CompletionResult]::new('--expired-keys', '--expired-keys', [CompletionResultType]::ParameterName, 'How to treat signatures made by expired keys [default: as in Terraform or OpenTofu]')
+            [CompletionResult]::new('-C', '-C ', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
+            [CompletionResult]::new('--chdir', '--chdir', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
+            [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]')
+            [CompletionResult]::new('--tool', '--tool', [CompletionResultType]::ParameterName, 'Tool to act for')
+            [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)')
+            [CompletionResult]::new('--denied', '--denied', [CompletionResultType]::ParameterName, 'Only leave the denied releases, for the nearest newer release, or else the nearest older one')
+            [CompletionResult]::new('--major', '--major', [CompletionResultType]::ParameterName, 'Also take new major versions, or minor ones below 1.0, and raise upper bounds')
+            [CompletionResult]::new('--patch', '--patch', [CompletionResultType]::ParameterName, 'Take only patch releases, such as 5.1.2 after 5.1.0')
+            [CompletionResult]::new('--allow-downgrade', '--allow-downgrade', [CompletionResultType]::ParameterName, 'Also lower the packages that stand in the way of a named version, as little as possible')
+            [CompletionResult]::new('-r', '-r', [CompletionResultType]::ParameterName, 'Use all root modules in this directory and below')
+            [CompletionResult]::new('--recursive', '--recursive', [CompletionResultType]::ParameterName, 'Use all root modules in this directory and below')
+            [CompletionResult]::new('--no-recursive', '--no-recursive', [CompletionResultType]::ParameterName, 'Use only the root module in `--chdir`, even if the project file has `recursive = true`')
+            [CompletionResult]::new('--no-mirror', '--no-mirror', [CompletionResultType]::ParameterName, 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)')
+            [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Write nothing, and print a diff of the configuration')
+            [CompletionResult]::new('--check', '--check', [CompletionResultType]::ParameterName, 'Like `--dry-run`, but exit with 11 if a version would change')
+            [CompletionResult]::new('--no-cache', '--no-cache', [CompletionResultType]::ParameterName, 'Do not read or write the package cache')
+            [CompletionResult]::new('--trust-filenames', '--trust-filenames', [CompletionResultType]::ParameterName, 'Accept archives with unusual file names')
+            [CompletionResult]::new('--offline', '--offline', [CompletionResultType]::ParameterName, 'Do not use the network')
+            [CompletionResult]::new('-q', '-q', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
+            [CompletionResult]::new('--quiet', '--quiet', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
+            [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Print decisions and requests; use twice to add headers (never secrets)')
+            [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Print decisions and requests; use twice to add headers (never secrets)')
+            [CompletionResult]::new('--json', '--json', [CompletionResultType]::ParameterName, 'Short for `--format json`')
+            [CompletionResult]::new('--no-progress', '--no-progress', [CompletionResultType]::ParameterName, 'Do not show progress bars')
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            break
+        }
+        'provender;exec' {
+            [CompletionResult]::new('--shims', '--shims', [CompletionResultType]::ParameterName, 'Write the shims into DIR instead, for programs that take a path, e.g. `TG_TF_PATH`')
+            [CompletionResult]::new('--mirror', '--mirror', [CompletionResultType]::ParameterName, 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]')
+            [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'Format of the result on stdout')
+            [CompletionResult]::new('--min-age', '--min-age', [CompletionResultType]::ParameterName, 'Only choose releases at least this old, e.g. `7d` or `12h`')
+            [CompletionResult]::new('-j', '-j', [CompletionResultType]::ParameterName, 'Packages to download or check at the same time [default: 24]')
+            [CompletionResult]::new('--jobs', '--jobs', [CompletionResultType]::ParameterName, 'Packages to download or check at the same time [default: 24]')
+            [CompletionResult]::new('--cache-dir', '--cache-dir', [CompletionResultType]::ParameterName, 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user''s cache directory]')
+            [CompletionResult]::new('--link-mode', '--link-mode', [CompletionResultType]::ParameterName, 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]')
+            [CompletionResult]::new('--ca-file', '--ca-file', [CompletionResultType]::ParameterName, 'Trust these CA certificates besides the system''s; repeatable')
+            [CompletionResult]::new('--client-cert', '--client-cert', [CompletionResultType]::ParameterName, 'Certificate for servers that ask for one; needs `--client-key`')
+            [CompletionResult]::new('--client-key', '--client-key', [CompletionResultType]::ParameterName, 'Private key of `--client-cert`, unencrypted')
+            [CompletionResult]::new('--allow-host', '--allow-host', [CompletionResultType]::ParameterName, 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable')
+            [CompletionResult]::new('--expired-keys', '--expired-keys', [CompletionResultType]::ParameterName, 'How to treat signatures made by expired keys [default: as in Terraform or OpenTofu]')
+            [CompletionResult]::new('-C', '-C ', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
+            [CompletionResult]::new('--chdir', '--chdir', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
+            [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]')
+            [CompletionResult]::new('--tool', '--tool', [CompletionResultType]::ParameterName, 'Tool to act for')
+            [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)')
+            [CompletionResult]::new('--no-mirror', '--no-mirror', [CompletionResultType]::ParameterName, 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)')
+            [CompletionResult]::new('--json', '--json', [CompletionResultType]::ParameterName, 'json')
+            [CompletionResult]::new('--no-cache', '--no-cache', [CompletionResultType]::ParameterName, 'Do not read or write the package cache')
+            [CompletionResult]::new('--trust-filenames', '--trust-filenames', [CompletionResultType]::ParameterName, 'Accept archives with unusual file names')
+            [CompletionResult]::new('--offline', '--offline', [CompletionResultType]::ParameterName, 'Do not use the network')
+            [CompletionResult]::new('-q', '-q', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
+            [CompletionResult]::new('--quiet', '--quiet', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
+            [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Print decisions and requests; use twice to add headers (never secrets)')
+            [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Print decisions and requests; use twice to add headers (never secrets)')
+            [CompletionResult]::new('--no-progress', '--no-progress', [CompletionResultType]::ParameterName, 'Do not show progress bars')
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            break
+        }
         'provender;outdated' {
             [CompletionResult]::new('--platform', '--platform', [CompletionResultType]::ParameterName, 'Platforms that a new version needs, e.g. `linux_amd64,darwin_arm64`; repeatable [default: as for `lock`]')
             [CompletionResult]::new('--root', '--root', [CompletionResultType]::ParameterName, 'Use the root module in DIR, or if it is none, all below it; repeatable')
@@ -752,50 +820,6 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
             break
         }
-        'provender;verify' {
-            [CompletionResult]::new('--lock', '--lock', [CompletionResultType]::ParameterName, 'With `--registry`, verify this lock file instead of a root module''s; takes several files')
-            [CompletionResult]::new('--root', '--root', [CompletionResultType]::ParameterName, 'Use the root module in DIR, or if it is none, all below it; repeatable')
-            [CompletionResult]::new('--exclude', '--exclude', [CompletionResultType]::ParameterName, 'In a search, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable')
-            [CompletionResult]::new('--mirror', '--mirror', [CompletionResultType]::ParameterName, 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]')
-            [CompletionResult]::new('--var', '--var', [CompletionResultType]::ParameterName, 'Set a variable that is used in module sources; repeatable')
-            [CompletionResult]::new('--var-file', '--var-file', [CompletionResultType]::ParameterName, 'File with values of variables, like `terraform.tfvars`; repeatable')
-            [CompletionResult]::new('--allow-env', '--allow-env', [CompletionResultType]::ParameterName, 'Let module sources and Terragrunt units read this environment variable')
-            [CompletionResult]::new('--platform', '--platform', [CompletionResultType]::ParameterName, 'Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: the current one, or for `--registry` those of the project file]')
-            [CompletionResult]::new('--min-age', '--min-age', [CompletionResultType]::ParameterName, 'Only choose releases at least this old, e.g. `7d` or `12h`')
-            [CompletionResult]::new('-j', '-j', [CompletionResultType]::ParameterName, 'Packages to download or check at the same time [default: 24]')
-            [CompletionResult]::new('--jobs', '--jobs', [CompletionResultType]::ParameterName, 'Packages to download or check at the same time [default: 24]')
-            [CompletionResult]::new('--cache-dir', '--cache-dir', [CompletionResultType]::ParameterName, 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user''s cache directory]')
-            [CompletionResult]::new('--link-mode', '--link-mode', [CompletionResultType]::ParameterName, 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]')
-            [CompletionResult]::new('--ca-file', '--ca-file', [CompletionResultType]::ParameterName, 'Trust these CA certificates besides the system''s; repeatable')
-            [CompletionResult]::new('--client-cert', '--client-cert', [CompletionResultType]::ParameterName, 'Certificate for servers that ask for one; needs `--client-key`')
-            [CompletionResult]::new('--client-key', '--client-key', [CompletionResultType]::ParameterName, 'Private key of `--client-cert`, unencrypted')
-            [CompletionResult]::new('--allow-host', '--allow-host', [CompletionResultType]::ParameterName, 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable')
-            [CompletionResult]::new('--expired-keys', '--expired-keys', [CompletionResultType]::ParameterName, 'How to treat signatures made by expired keys [default: as in Terraform or OpenTofu]')
-            [CompletionResult]::new('-C', '-C ', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
-            [CompletionResult]::new('--chdir', '--chdir', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
-            [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]')
-            [CompletionResult]::new('--tool', '--tool', [CompletionResultType]::ParameterName, 'Tool to act for')
-            [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'Format of the result on stdout')
-            [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)')
-            [CompletionResult]::new('--registry', '--registry', [CompletionResultType]::ParameterName, 'Check that every locked hash belongs to a published package; use this for pull requests')
-            [CompletionResult]::new('-r', '-r', [CompletionResultType]::ParameterName, 'Use all root modules in this directory and below')
-            [CompletionResult]::new('--recursive', '--recursive', [CompletionResultType]::ParameterName, 'Use all root modules in this directory and below')
-            [CompletionResult]::new('--no-recursive', '--no-recursive', [CompletionResultType]::ParameterName, 'Use only the root module in `--chdir`, even if the project file has `recursive = true`')
-            [CompletionResult]::new('--no-mirror', '--no-mirror', [CompletionResultType]::ParameterName, 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)')
-            [CompletionResult]::new('--fix', '--fix', [CompletionResultType]::ParameterName, 'Repair problems if possible, then verify again; lock files are never changed')
-            [CompletionResult]::new('--no-cache', '--no-cache', [CompletionResultType]::ParameterName, 'Do not read or write the package cache')
-            [CompletionResult]::new('--trust-filenames', '--trust-filenames', [CompletionResultType]::ParameterName, 'Accept archives with unusual file names')
-            [CompletionResult]::new('--offline', '--offline', [CompletionResultType]::ParameterName, 'Do not use the network')
-            [CompletionResult]::new('-q', '-q', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
-            [CompletionResult]::new('--quiet', '--quiet', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
-            [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Print decisions and requests; use twice to add headers (never secrets)')
-            [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Print decisions and requests; use twice to add headers (never secrets)')
-            [CompletionResult]::new('--json', '--json', [CompletionResultType]::ParameterName, 'Short for `--format json`')
-            [CompletionResult]::new('--no-progress', '--no-progress', [CompletionResultType]::ParameterName, 'Do not show progress bars')
-            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
-            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
-            break
-        }
         'provender;serve' {
             [CompletionResult]::new('--mirror', '--mirror', [CompletionResultType]::ParameterName, 'Mirror to serve, instead of the argument')
             [CompletionResult]::new('--listen', '--listen', [CompletionResultType]::ParameterName, 'Address and port to listen on; `0.0.0.0:8080` accepts other machines, and port 0 picks a free one')
@@ -862,30 +886,6 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)')
             [CompletionResult]::new('--accept-new-keys', '--accept-new-keys', [CompletionResultType]::ParameterName, 'Accept a key that has not signed this provider before; needs `--mirror` or `--from`')
             [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Check and list the files, without contacting the destination')
-            [CompletionResult]::new('--offline', '--offline', [CompletionResultType]::ParameterName, 'Do not use the network')
-            [CompletionResult]::new('-q', '-q', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
-            [CompletionResult]::new('--quiet', '--quiet', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
-            [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Print decisions and requests; use twice to add headers (never secrets)')
-            [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Print decisions and requests; use twice to add headers (never secrets)')
-            [CompletionResult]::new('--json', '--json', [CompletionResultType]::ParameterName, 'Short for `--format json`')
-            [CompletionResult]::new('--no-progress', '--no-progress', [CompletionResultType]::ParameterName, 'Do not show progress bars')
-            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
-            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
-            break
-        }
-        'provender;login' {
-            [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'How long to wait for the browser, e.g. `90s`')
-            [CompletionResult]::new('--ca-file', '--ca-file', [CompletionResultType]::ParameterName, 'Trust these CA certificates besides the system''s; repeatable')
-            [CompletionResult]::new('--client-cert', '--client-cert', [CompletionResultType]::ParameterName, 'Certificate for servers that ask for one; needs `--client-key`')
-            [CompletionResult]::new('--client-key', '--client-key', [CompletionResultType]::ParameterName, 'Private key of `--client-cert`, unencrypted')
-            [CompletionResult]::new('-C', '-C ', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
-            [CompletionResult]::new('--chdir', '--chdir', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
-            [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]')
-            [CompletionResult]::new('--tool', '--tool', [CompletionResultType]::ParameterName, 'Tool to act for')
-            [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'Format of the result on stdout')
-            [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)')
-            [CompletionResult]::new('--no-browser', '--no-browser', [CompletionResultType]::ParameterName, 'Print the login URL instead of opening a browser')
-            [CompletionResult]::new('--token-stdin', '--token-stdin', [CompletionResultType]::ParameterName, 'Read a token from standard input; needs HOST')
             [CompletionResult]::new('--offline', '--offline', [CompletionResultType]::ParameterName, 'Do not use the network')
             [CompletionResult]::new('-q', '-q', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
             [CompletionResult]::new('--quiet', '--quiet', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
@@ -1301,18 +1301,18 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
         'provender;help' {
             [CompletionResult]::new('install', 'install', [CompletionResultType]::ParameterValue, 'Install providers and modules, as `terraform init` does')
             [CompletionResult]::new('lock', 'lock', [CompletionResultType]::ParameterValue, 'Lock providers, for several platforms at once, and modules')
+            [CompletionResult]::new('verify', 'verify', [CompletionResultType]::ParameterValue, 'Verify lock files and installed packages')
+            [CompletionResult]::new('mirror', 'mirror', [CompletionResultType]::ParameterValue, 'Add providers and modules to a mirror')
+            [CompletionResult]::new('login', 'login', [CompletionResultType]::ParameterValue, 'Log in to a registry, also for `terraform` and `tofu`')
             [CompletionResult]::new('check', 'check', [CompletionResultType]::ParameterValue, 'Check the lock files of a pull request')
             [CompletionResult]::new('upgrade', 'upgrade', [CompletionResultType]::ParameterValue, 'Upgrade the versions in the configuration, and lock them')
             [CompletionResult]::new('exec', 'exec', [CompletionResultType]::ParameterValue, 'Run a command whose `terraform init` uses `provender`')
-            [CompletionResult]::new('mirror', 'mirror', [CompletionResultType]::ParameterValue, 'Add providers and modules to a mirror')
             [CompletionResult]::new('outdated', 'outdated', [CompletionResultType]::ParameterValue, 'Show which providers and modules have newer versions')
             [CompletionResult]::new('diff', 'diff', [CompletionResultType]::ParameterValue, 'Show which locked packages differ between git revisions')
             [CompletionResult]::new('tree', 'tree', [CompletionResultType]::ParameterValue, 'Show the modules and providers of a root module as a tree')
             [CompletionResult]::new('list', 'list', [CompletionResultType]::ParameterValue, 'List locked and installed packages, or print an SBOM')
-            [CompletionResult]::new('verify', 'verify', [CompletionResultType]::ParameterValue, 'Verify lock files and installed packages')
             [CompletionResult]::new('serve', 'serve', [CompletionResultType]::ParameterValue, 'Serve a mirror to unmodified `terraform`, `tofu` and `git`')
             [CompletionResult]::new('publish', 'publish', [CompletionResultType]::ParameterValue, 'Publish your own module or provider')
-            [CompletionResult]::new('login', 'login', [CompletionResultType]::ParameterValue, 'Log in to a registry, also for `terraform` and `tofu`')
             [CompletionResult]::new('logout', 'logout', [CompletionResultType]::ParameterValue, 'Remove the stored token of a host')
             [CompletionResult]::new('auth', 'auth', [CompletionResultType]::ParameterValue, 'Manage credentials: `status`, `token`, `install-helper`')
             [CompletionResult]::new('versions', 'versions', [CompletionResultType]::ParameterValue, 'List the available versions of a provider, module or repository')
@@ -1329,13 +1329,7 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
         'provender;help;lock' {
             break
         }
-        'provender;help;check' {
-            break
-        }
-        'provender;help;upgrade' {
-            break
-        }
-        'provender;help;exec' {
+        'provender;help;verify' {
             break
         }
         'provender;help;mirror' {
@@ -1377,6 +1371,18 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
         'provender;help;mirror;settings' {
             break
         }
+        'provender;help;login' {
+            break
+        }
+        'provender;help;check' {
+            break
+        }
+        'provender;help;upgrade' {
+            break
+        }
+        'provender;help;exec' {
+            break
+        }
         'provender;help;outdated' {
             break
         }
@@ -1389,16 +1395,10 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
         'provender;help;list' {
             break
         }
-        'provender;help;verify' {
-            break
-        }
         'provender;help;serve' {
             break
         }
         'provender;help;publish' {
-            break
-        }
-        'provender;help;login' {
             break
         }
         'provender;help;logout' {

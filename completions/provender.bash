@@ -311,7 +311,7 @@ _provender() {
 
     case "${cmd}" in
         provender)
-            opts="-C -q -v -h -V --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version install lock check upgrade exec mirror outdated diff tree list verify serve publish login logout auth versions explain cache completions man help"
+            opts="-C -q -v -h -V --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version install lock verify mirror login check upgrade exec outdated diff tree list serve publish logout auth versions explain cache completions man help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 1 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1864,7 +1864,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__help)
-            opts="install lock check upgrade exec mirror outdated diff tree list verify serve publish login logout auth versions explain cache completions man help"
+            opts="install lock verify mirror login check upgrade exec outdated diff tree list serve publish logout auth versions explain cache completions man help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0

@@ -43,18 +43,18 @@ complete -c provender -n "__fish_provender_needs_command" -s h -l help -d 'Print
 complete -c provender -n "__fish_provender_needs_command" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_needs_command" -f -a "install" -d 'Install providers and modules, as `terraform init` does'
 complete -c provender -n "__fish_provender_needs_command" -f -a "lock" -d 'Lock providers, for several platforms at once, and modules'
+complete -c provender -n "__fish_provender_needs_command" -f -a "verify" -d 'Verify lock files and installed packages'
+complete -c provender -n "__fish_provender_needs_command" -f -a "mirror" -d 'Add providers and modules to a mirror'
+complete -c provender -n "__fish_provender_needs_command" -f -a "login" -d 'Log in to a registry, also for `terraform` and `tofu`'
 complete -c provender -n "__fish_provender_needs_command" -f -a "check" -d 'Check the lock files of a pull request'
 complete -c provender -n "__fish_provender_needs_command" -f -a "upgrade" -d 'Upgrade the versions in the configuration, and lock them'
 complete -c provender -n "__fish_provender_needs_command" -f -a "exec" -d 'Run a command whose `terraform init` uses `provender`'
-complete -c provender -n "__fish_provender_needs_command" -f -a "mirror" -d 'Add providers and modules to a mirror'
 complete -c provender -n "__fish_provender_needs_command" -f -a "outdated" -d 'Show which providers and modules have newer versions'
 complete -c provender -n "__fish_provender_needs_command" -f -a "diff" -d 'Show which locked packages differ between git revisions'
 complete -c provender -n "__fish_provender_needs_command" -f -a "tree" -d 'Show the modules and providers of a root module as a tree'
 complete -c provender -n "__fish_provender_needs_command" -f -a "list" -d 'List locked and installed packages, or print an SBOM'
-complete -c provender -n "__fish_provender_needs_command" -f -a "verify" -d 'Verify lock files and installed packages'
 complete -c provender -n "__fish_provender_needs_command" -f -a "serve" -d 'Serve a mirror to unmodified `terraform`, `tofu` and `git`'
 complete -c provender -n "__fish_provender_needs_command" -f -a "publish" -d 'Publish your own module or provider'
-complete -c provender -n "__fish_provender_needs_command" -f -a "login" -d 'Log in to a registry, also for `terraform` and `tofu`'
 complete -c provender -n "__fish_provender_needs_command" -f -a "logout" -d 'Remove the stored token of a host'
 complete -c provender -n "__fish_provender_needs_command" -f -a "auth" -d 'Manage credentials: `status`, `token`, `install-helper`'
 complete -c provender -n "__fish_provender_needs_command" -f -a "versions" -d 'List the available versions of a provider, module or repository'
@@ -158,124 +158,48 @@ complete -c provender -n "__fish_provender_using_subcommand lock" -s v -l verbos
 complete -c provender -n "__fish_provender_using_subcommand lock" -l json -d 'Short for `--format json`'
 complete -c provender -n "__fish_provender_using_subcommand lock" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand lock" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c provender -n "__fish_provender_using_subcommand check" -l var -d 'Set a variable that is used in module sources; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand check" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand check" -l allow-env -d 'Let module sources and Terragrunt units read this environment variable' -r
-complete -c provender -n "__fish_provender_using_subcommand check" -l platform -d 'Platforms that must be locked, e.g. `linux_amd64,darwin_arm64`; repeatable [default: those of the project file, or else the current one]' -r
-complete -c provender -n "__fish_provender_using_subcommand check" -l root -d 'Check only the root module in DIR; repeatable' -r -f -a "(__fish_complete_directories)"
-complete -c provender -n "__fish_provender_using_subcommand check" -l exclude -d 'Skip directories that match GLOB; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand check" -l mirror -d 'Take packages from this mirror, and trust its hashes' -r -f -a "(__fish_complete_directories)"
-complete -c provender -n "__fish_provender_using_subcommand check" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
-json\t'One JSON document, even if the command fails'
-markdown\t'A description for a pull request'"
-complete -c provender -n "__fish_provender_using_subcommand check" -l min-age -d 'Only choose releases at least this old, e.g. `7d` or `12h`' -r
-complete -c provender -n "__fish_provender_using_subcommand check" -s j -l jobs -d 'Packages to download or check at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand check" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -f -a "(__fish_complete_directories)"
-complete -c provender -n "__fish_provender_using_subcommand check" -l ca-file -d 'Trust these CA certificates besides the system\'s; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand check" -l client-cert -d 'Certificate for servers that ask for one; needs `--client-key`' -r -F
-complete -c provender -n "__fish_provender_using_subcommand check" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand check" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand check" -l expired-keys -d 'How to treat signatures made by expired keys [default: as in Terraform or OpenTofu]' -r -f -a "accept\t'Accept the signatures'
+complete -c provender -n "__fish_provender_using_subcommand verify" -l lock -d 'With `--registry`, verify this lock file instead of a root module\'s; takes several files' -r -F
+complete -c provender -n "__fish_provender_using_subcommand verify" -l root -d 'Use the root module in DIR, or if it is none, all below it; repeatable' -r -f -a "(__fish_complete_directories)"
+complete -c provender -n "__fish_provender_using_subcommand verify" -l exclude -d 'In a search, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand verify" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r -f -a "(__fish_complete_directories)"
+complete -c provender -n "__fish_provender_using_subcommand verify" -l var -d 'Set a variable that is used in module sources; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand verify" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand verify" -l allow-env -d 'Let module sources and Terragrunt units read this environment variable' -r
+complete -c provender -n "__fish_provender_using_subcommand verify" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: the current one, or for `--registry` those of the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand verify" -l min-age -d 'Only choose releases at least this old, e.g. `7d` or `12h`' -r
+complete -c provender -n "__fish_provender_using_subcommand verify" -s j -l jobs -d 'Packages to download or check at the same time [default: 24]' -r
+complete -c provender -n "__fish_provender_using_subcommand verify" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -f -a "(__fish_complete_directories)"
+complete -c provender -n "__fish_provender_using_subcommand verify" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
+complete -c provender -n "__fish_provender_using_subcommand verify" -l ca-file -d 'Trust these CA certificates besides the system\'s; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand verify" -l client-cert -d 'Certificate for servers that ask for one; needs `--client-key`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand verify" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
+complete -c provender -n "__fish_provender_using_subcommand verify" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand verify" -l expired-keys -d 'How to treat signatures made by expired keys [default: as in Terraform or OpenTofu]' -r -f -a "accept\t'Accept the signatures'
 warn\t'Accept the signatures with a warning'
 reject\t'Reject the signatures'"
-complete -c provender -n "__fish_provender_using_subcommand check" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -f -a "(__fish_complete_directories)"
-complete -c provender -n "__fish_provender_using_subcommand check" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand check" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+complete -c provender -n "__fish_provender_using_subcommand verify" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -f -a "(__fish_complete_directories)"
+complete -c provender -n "__fish_provender_using_subcommand verify" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand verify" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
 tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand check" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
-always\t'Always'
-never\t'Never'"
-complete -c provender -n "__fish_provender_using_subcommand check" -l no-mirror -d 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
-complete -c provender -n "__fish_provender_using_subcommand check" -s r -l recursive -d 'Search for root modules even with `--root`'
-complete -c provender -n "__fish_provender_using_subcommand check" -l no-recursive -d 'Check only the root module in `--chdir`'
-complete -c provender -n "__fish_provender_using_subcommand check" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand check" -l trust-filenames -d 'Accept archives with unusual file names'
-complete -c provender -n "__fish_provender_using_subcommand check" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand check" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
-complete -c provender -n "__fish_provender_using_subcommand check" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand check" -l json -d 'Short for `--format json`'
-complete -c provender -n "__fish_provender_using_subcommand check" -l no-progress -d 'Do not show progress bars'
-complete -c provender -n "__fish_provender_using_subcommand check" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l except -d 'Keep the version of this provider, module, repository or call; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l from -d 'Take what the root module in DIR has locked, or those below DIR; a newer version stays' -r -f -a "(__fish_complete_directories)"
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l platform -d 'Platforms to lock, e.g. `linux_amd64,darwin_arm64`; repeatable [default: as for `lock`]' -r
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l root -d 'Use the root module in DIR, or if it is none, all below it; repeatable' -r -f -a "(__fish_complete_directories)"
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l exclude -d 'In a search, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r -f -a "(__fish_complete_directories)"
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l var -d 'Set a variable that is used in module sources; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l allow-env -d 'Let module sources and Terragrunt units read this environment variable' -r
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
-json\t'One JSON document, even if the command fails'
-markdown\t'A description for a pull request'"
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l min-age -d 'Only choose releases at least this old, e.g. `7d` or `12h`' -r
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -s j -l jobs -d 'Packages to download or check at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -f -a "(__fish_complete_directories)"
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l ca-file -d 'Trust these CA certificates besides the system\'s; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l client-cert -d 'Certificate for servers that ask for one; needs `--client-key`' -r -F
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l expired-keys -d 'How to treat signatures made by expired keys [default: as in Terraform or OpenTofu]' -r -f -a "accept\t'Accept the signatures'
-warn\t'Accept the signatures with a warning'
-reject\t'Reject the signatures'"
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -f -a "(__fish_complete_directories)"
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
-tofu\t'OpenTofu'
-both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
-always\t'Always'
-never\t'Never'"
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l denied -d 'Only leave the denied releases, for the nearest newer release, or else the nearest older one'
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l major -d 'Also take new major versions, or minor ones below 1.0, and raise upper bounds'
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l patch -d 'Take only patch releases, such as 5.1.2 after 5.1.0'
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l allow-downgrade -d 'Also lower the packages that stand in the way of a named version, as little as possible'
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -s r -l recursive -d 'Use all root modules in this directory and below'
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l no-recursive -d 'Use only the root module in `--chdir`, even if the project file has `recursive = true`'
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l no-mirror -d 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l dry-run -d 'Write nothing, and print a diff of the configuration'
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l check -d 'Like `--dry-run`, but exit with 11 if a version would change'
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l trust-filenames -d 'Accept archives with unusual file names'
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l json -d 'Short for `--format json`'
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l no-progress -d 'Do not show progress bars'
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c provender -n "__fish_provender_using_subcommand exec" -l shims -d 'Write the shims into DIR instead, for programs that take a path, e.g. `TG_TF_PATH`' -r -f -a "(__fish_complete_directories)"
-complete -c provender -n "__fish_provender_using_subcommand exec" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r -f -a "(__fish_complete_directories)"
-complete -c provender -n "__fish_provender_using_subcommand exec" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+complete -c provender -n "__fish_provender_using_subcommand verify" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
 json\t'One JSON document, even if the command fails'"
-complete -c provender -n "__fish_provender_using_subcommand exec" -l min-age -d 'Only choose releases at least this old, e.g. `7d` or `12h`' -r
-complete -c provender -n "__fish_provender_using_subcommand exec" -s j -l jobs -d 'Packages to download or check at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand exec" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -f -a "(__fish_complete_directories)"
-complete -c provender -n "__fish_provender_using_subcommand exec" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
-complete -c provender -n "__fish_provender_using_subcommand exec" -l ca-file -d 'Trust these CA certificates besides the system\'s; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand exec" -l client-cert -d 'Certificate for servers that ask for one; needs `--client-key`' -r -F
-complete -c provender -n "__fish_provender_using_subcommand exec" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand exec" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand exec" -l expired-keys -d 'How to treat signatures made by expired keys [default: as in Terraform or OpenTofu]' -r -f -a "accept\t'Accept the signatures'
-warn\t'Accept the signatures with a warning'
-reject\t'Reject the signatures'"
-complete -c provender -n "__fish_provender_using_subcommand exec" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -f -a "(__fish_complete_directories)"
-complete -c provender -n "__fish_provender_using_subcommand exec" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand exec" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
-tofu\t'OpenTofu'
-both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand exec" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
+complete -c provender -n "__fish_provender_using_subcommand verify" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
-complete -c provender -n "__fish_provender_using_subcommand exec" -l no-mirror -d 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
-complete -c provender -n "__fish_provender_using_subcommand exec" -l json
-complete -c provender -n "__fish_provender_using_subcommand exec" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand exec" -l trust-filenames -d 'Accept archives with unusual file names'
-complete -c provender -n "__fish_provender_using_subcommand exec" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand exec" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
-complete -c provender -n "__fish_provender_using_subcommand exec" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand exec" -l no-progress -d 'Do not show progress bars'
-complete -c provender -n "__fish_provender_using_subcommand exec" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c provender -n "__fish_provender_using_subcommand verify" -l registry -d 'Check that every locked hash belongs to a published package; use this for pull requests'
+complete -c provender -n "__fish_provender_using_subcommand verify" -s r -l recursive -d 'Use all root modules in this directory and below'
+complete -c provender -n "__fish_provender_using_subcommand verify" -l no-recursive -d 'Use only the root module in `--chdir`, even if the project file has `recursive = true`'
+complete -c provender -n "__fish_provender_using_subcommand verify" -l no-mirror -d 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
+complete -c provender -n "__fish_provender_using_subcommand verify" -l fix -d 'Repair problems if possible, then verify again; lock files are never changed'
+complete -c provender -n "__fish_provender_using_subcommand verify" -l no-cache -d 'Do not read or write the package cache'
+complete -c provender -n "__fish_provender_using_subcommand verify" -l trust-filenames -d 'Accept archives with unusual file names'
+complete -c provender -n "__fish_provender_using_subcommand verify" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand verify" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
+complete -c provender -n "__fish_provender_using_subcommand verify" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
+complete -c provender -n "__fish_provender_using_subcommand verify" -l json -d 'Short for `--format json`'
+complete -c provender -n "__fish_provender_using_subcommand verify" -l no-progress -d 'Do not show progress bars'
+complete -c provender -n "__fish_provender_using_subcommand verify" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l to -l mirror -d 'Mirror to add to: a directory, created if it does not exist, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX` [default: `PROVENDER_MIRROR`, or `mirror` in the project file]' -r -f -a "(__fish_complete_directories)"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l keys -d 'File with the signing keys of providers; new providers are added' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l root -d 'Mirror the dependencies of these root modules, at their locked versions' -r -f -a "(__fish_complete_directories)"
@@ -585,6 +509,146 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_s
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l json -d 'Short for `--format json`'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c provender -n "__fish_provender_using_subcommand login" -l timeout -d 'How long to wait for the browser, e.g. `90s`' -r
+complete -c provender -n "__fish_provender_using_subcommand login" -l ca-file -d 'Trust these CA certificates besides the system\'s; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand login" -l client-cert -d 'Certificate for servers that ask for one; needs `--client-key`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand login" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
+complete -c provender -n "__fish_provender_using_subcommand login" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -f -a "(__fish_complete_directories)"
+complete -c provender -n "__fish_provender_using_subcommand login" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand login" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand login" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
+complete -c provender -n "__fish_provender_using_subcommand login" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
+always\t'Always'
+never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand login" -l no-browser -d 'Print the login URL instead of opening a browser'
+complete -c provender -n "__fish_provender_using_subcommand login" -l token-stdin -d 'Read a token from standard input; needs HOST'
+complete -c provender -n "__fish_provender_using_subcommand login" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand login" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
+complete -c provender -n "__fish_provender_using_subcommand login" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
+complete -c provender -n "__fish_provender_using_subcommand login" -l json -d 'Short for `--format json`'
+complete -c provender -n "__fish_provender_using_subcommand login" -l no-progress -d 'Do not show progress bars'
+complete -c provender -n "__fish_provender_using_subcommand login" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c provender -n "__fish_provender_using_subcommand check" -l var -d 'Set a variable that is used in module sources; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand check" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand check" -l allow-env -d 'Let module sources and Terragrunt units read this environment variable' -r
+complete -c provender -n "__fish_provender_using_subcommand check" -l platform -d 'Platforms that must be locked, e.g. `linux_amd64,darwin_arm64`; repeatable [default: those of the project file, or else the current one]' -r
+complete -c provender -n "__fish_provender_using_subcommand check" -l root -d 'Check only the root module in DIR; repeatable' -r -f -a "(__fish_complete_directories)"
+complete -c provender -n "__fish_provender_using_subcommand check" -l exclude -d 'Skip directories that match GLOB; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand check" -l mirror -d 'Take packages from this mirror, and trust its hashes' -r -f -a "(__fish_complete_directories)"
+complete -c provender -n "__fish_provender_using_subcommand check" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'
+markdown\t'A description for a pull request'"
+complete -c provender -n "__fish_provender_using_subcommand check" -l min-age -d 'Only choose releases at least this old, e.g. `7d` or `12h`' -r
+complete -c provender -n "__fish_provender_using_subcommand check" -s j -l jobs -d 'Packages to download or check at the same time [default: 24]' -r
+complete -c provender -n "__fish_provender_using_subcommand check" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -f -a "(__fish_complete_directories)"
+complete -c provender -n "__fish_provender_using_subcommand check" -l ca-file -d 'Trust these CA certificates besides the system\'s; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand check" -l client-cert -d 'Certificate for servers that ask for one; needs `--client-key`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand check" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
+complete -c provender -n "__fish_provender_using_subcommand check" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand check" -l expired-keys -d 'How to treat signatures made by expired keys [default: as in Terraform or OpenTofu]' -r -f -a "accept\t'Accept the signatures'
+warn\t'Accept the signatures with a warning'
+reject\t'Reject the signatures'"
+complete -c provender -n "__fish_provender_using_subcommand check" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -f -a "(__fish_complete_directories)"
+complete -c provender -n "__fish_provender_using_subcommand check" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand check" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand check" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
+always\t'Always'
+never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand check" -l no-mirror -d 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
+complete -c provender -n "__fish_provender_using_subcommand check" -s r -l recursive -d 'Search for root modules even with `--root`'
+complete -c provender -n "__fish_provender_using_subcommand check" -l no-recursive -d 'Check only the root module in `--chdir`'
+complete -c provender -n "__fish_provender_using_subcommand check" -l no-cache -d 'Do not read or write the package cache'
+complete -c provender -n "__fish_provender_using_subcommand check" -l trust-filenames -d 'Accept archives with unusual file names'
+complete -c provender -n "__fish_provender_using_subcommand check" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand check" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
+complete -c provender -n "__fish_provender_using_subcommand check" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
+complete -c provender -n "__fish_provender_using_subcommand check" -l json -d 'Short for `--format json`'
+complete -c provender -n "__fish_provender_using_subcommand check" -l no-progress -d 'Do not show progress bars'
+complete -c provender -n "__fish_provender_using_subcommand check" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l except -d 'Keep the version of this provider, module, repository or call; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l from -d 'Take what the root module in DIR has locked, or those below DIR; a newer version stays' -r -f -a "(__fish_complete_directories)"
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l platform -d 'Platforms to lock, e.g. `linux_amd64,darwin_arm64`; repeatable [default: as for `lock`]' -r
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l root -d 'Use the root module in DIR, or if it is none, all below it; repeatable' -r -f -a "(__fish_complete_directories)"
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l exclude -d 'In a search, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r -f -a "(__fish_complete_directories)"
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l var -d 'Set a variable that is used in module sources; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l allow-env -d 'Let module sources and Terragrunt units read this environment variable' -r
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'
+markdown\t'A description for a pull request'"
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l min-age -d 'Only choose releases at least this old, e.g. `7d` or `12h`' -r
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -s j -l jobs -d 'Packages to download or check at the same time [default: 24]' -r
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -f -a "(__fish_complete_directories)"
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l ca-file -d 'Trust these CA certificates besides the system\'s; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l client-cert -d 'Certificate for servers that ask for one; needs `--client-key`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l expired-keys -d 'How to treat signatures made by expired keys [default: as in Terraform or OpenTofu]' -r -f -a "accept\t'Accept the signatures'
+warn\t'Accept the signatures with a warning'
+reject\t'Reject the signatures'"
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -f -a "(__fish_complete_directories)"
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
+always\t'Always'
+never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l denied -d 'Only leave the denied releases, for the nearest newer release, or else the nearest older one'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l major -d 'Also take new major versions, or minor ones below 1.0, and raise upper bounds'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l patch -d 'Take only patch releases, such as 5.1.2 after 5.1.0'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l allow-downgrade -d 'Also lower the packages that stand in the way of a named version, as little as possible'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -s r -l recursive -d 'Use all root modules in this directory and below'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l no-recursive -d 'Use only the root module in `--chdir`, even if the project file has `recursive = true`'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l no-mirror -d 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l dry-run -d 'Write nothing, and print a diff of the configuration'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l check -d 'Like `--dry-run`, but exit with 11 if a version would change'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l no-cache -d 'Do not read or write the package cache'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l trust-filenames -d 'Accept archives with unusual file names'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l json -d 'Short for `--format json`'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l no-progress -d 'Do not show progress bars'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c provender -n "__fish_provender_using_subcommand exec" -l shims -d 'Write the shims into DIR instead, for programs that take a path, e.g. `TG_TF_PATH`' -r -f -a "(__fish_complete_directories)"
+complete -c provender -n "__fish_provender_using_subcommand exec" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r -f -a "(__fish_complete_directories)"
+complete -c provender -n "__fish_provender_using_subcommand exec" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
+complete -c provender -n "__fish_provender_using_subcommand exec" -l min-age -d 'Only choose releases at least this old, e.g. `7d` or `12h`' -r
+complete -c provender -n "__fish_provender_using_subcommand exec" -s j -l jobs -d 'Packages to download or check at the same time [default: 24]' -r
+complete -c provender -n "__fish_provender_using_subcommand exec" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -f -a "(__fish_complete_directories)"
+complete -c provender -n "__fish_provender_using_subcommand exec" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
+complete -c provender -n "__fish_provender_using_subcommand exec" -l ca-file -d 'Trust these CA certificates besides the system\'s; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand exec" -l client-cert -d 'Certificate for servers that ask for one; needs `--client-key`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand exec" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
+complete -c provender -n "__fish_provender_using_subcommand exec" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand exec" -l expired-keys -d 'How to treat signatures made by expired keys [default: as in Terraform or OpenTofu]' -r -f -a "accept\t'Accept the signatures'
+warn\t'Accept the signatures with a warning'
+reject\t'Reject the signatures'"
+complete -c provender -n "__fish_provender_using_subcommand exec" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -f -a "(__fish_complete_directories)"
+complete -c provender -n "__fish_provender_using_subcommand exec" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand exec" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand exec" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
+always\t'Always'
+never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand exec" -l no-mirror -d 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
+complete -c provender -n "__fish_provender_using_subcommand exec" -l json
+complete -c provender -n "__fish_provender_using_subcommand exec" -l no-cache -d 'Do not read or write the package cache'
+complete -c provender -n "__fish_provender_using_subcommand exec" -l trust-filenames -d 'Accept archives with unusual file names'
+complete -c provender -n "__fish_provender_using_subcommand exec" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand exec" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
+complete -c provender -n "__fish_provender_using_subcommand exec" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
+complete -c provender -n "__fish_provender_using_subcommand exec" -l no-progress -d 'Do not show progress bars'
+complete -c provender -n "__fish_provender_using_subcommand exec" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l platform -d 'Platforms that a new version needs, e.g. `linux_amd64,darwin_arm64`; repeatable [default: as for `lock`]' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l root -d 'Use the root module in DIR, or if it is none, all below it; repeatable' -r -f -a "(__fish_complete_directories)"
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l exclude -d 'In a search, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
@@ -710,48 +774,6 @@ complete -c provender -n "__fish_provender_using_subcommand list" -s v -l verbos
 complete -c provender -n "__fish_provender_using_subcommand list" -l json -d 'Short for `--format json`'
 complete -c provender -n "__fish_provender_using_subcommand list" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand list" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c provender -n "__fish_provender_using_subcommand verify" -l lock -d 'With `--registry`, verify this lock file instead of a root module\'s; takes several files' -r -F
-complete -c provender -n "__fish_provender_using_subcommand verify" -l root -d 'Use the root module in DIR, or if it is none, all below it; repeatable' -r -f -a "(__fish_complete_directories)"
-complete -c provender -n "__fish_provender_using_subcommand verify" -l exclude -d 'In a search, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand verify" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r -f -a "(__fish_complete_directories)"
-complete -c provender -n "__fish_provender_using_subcommand verify" -l var -d 'Set a variable that is used in module sources; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand verify" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand verify" -l allow-env -d 'Let module sources and Terragrunt units read this environment variable' -r
-complete -c provender -n "__fish_provender_using_subcommand verify" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: the current one, or for `--registry` those of the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand verify" -l min-age -d 'Only choose releases at least this old, e.g. `7d` or `12h`' -r
-complete -c provender -n "__fish_provender_using_subcommand verify" -s j -l jobs -d 'Packages to download or check at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand verify" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -f -a "(__fish_complete_directories)"
-complete -c provender -n "__fish_provender_using_subcommand verify" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
-complete -c provender -n "__fish_provender_using_subcommand verify" -l ca-file -d 'Trust these CA certificates besides the system\'s; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand verify" -l client-cert -d 'Certificate for servers that ask for one; needs `--client-key`' -r -F
-complete -c provender -n "__fish_provender_using_subcommand verify" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand verify" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand verify" -l expired-keys -d 'How to treat signatures made by expired keys [default: as in Terraform or OpenTofu]' -r -f -a "accept\t'Accept the signatures'
-warn\t'Accept the signatures with a warning'
-reject\t'Reject the signatures'"
-complete -c provender -n "__fish_provender_using_subcommand verify" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -f -a "(__fish_complete_directories)"
-complete -c provender -n "__fish_provender_using_subcommand verify" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand verify" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
-tofu\t'OpenTofu'
-both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand verify" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
-json\t'One JSON document, even if the command fails'"
-complete -c provender -n "__fish_provender_using_subcommand verify" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
-always\t'Always'
-never\t'Never'"
-complete -c provender -n "__fish_provender_using_subcommand verify" -l registry -d 'Check that every locked hash belongs to a published package; use this for pull requests'
-complete -c provender -n "__fish_provender_using_subcommand verify" -s r -l recursive -d 'Use all root modules in this directory and below'
-complete -c provender -n "__fish_provender_using_subcommand verify" -l no-recursive -d 'Use only the root module in `--chdir`, even if the project file has `recursive = true`'
-complete -c provender -n "__fish_provender_using_subcommand verify" -l no-mirror -d 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
-complete -c provender -n "__fish_provender_using_subcommand verify" -l fix -d 'Repair problems if possible, then verify again; lock files are never changed'
-complete -c provender -n "__fish_provender_using_subcommand verify" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand verify" -l trust-filenames -d 'Accept archives with unusual file names'
-complete -c provender -n "__fish_provender_using_subcommand verify" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand verify" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
-complete -c provender -n "__fish_provender_using_subcommand verify" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand verify" -l json -d 'Short for `--format json`'
-complete -c provender -n "__fish_provender_using_subcommand verify" -l no-progress -d 'Do not show progress bars'
-complete -c provender -n "__fish_provender_using_subcommand verify" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand serve" -l mirror -d 'Mirror to serve, instead of the argument' -r -f -a "(__fish_complete_directories)"
 complete -c provender -n "__fish_provender_using_subcommand serve" -l listen -d 'Address and port to listen on; `0.0.0.0:8080` accepts other machines, and port 0 picks a free one' -r
 complete -c provender -n "__fish_provender_using_subcommand serve" -l tls-cert -d 'PEM file with the server\'s certificate chain, to serve https' -r -F
@@ -825,28 +847,6 @@ complete -c provender -n "__fish_provender_using_subcommand publish" -s v -l ver
 complete -c provender -n "__fish_provender_using_subcommand publish" -l json -d 'Short for `--format json`'
 complete -c provender -n "__fish_provender_using_subcommand publish" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand publish" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c provender -n "__fish_provender_using_subcommand login" -l timeout -d 'How long to wait for the browser, e.g. `90s`' -r
-complete -c provender -n "__fish_provender_using_subcommand login" -l ca-file -d 'Trust these CA certificates besides the system\'s; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand login" -l client-cert -d 'Certificate for servers that ask for one; needs `--client-key`' -r -F
-complete -c provender -n "__fish_provender_using_subcommand login" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand login" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -f -a "(__fish_complete_directories)"
-complete -c provender -n "__fish_provender_using_subcommand login" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand login" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
-tofu\t'OpenTofu'
-both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand login" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
-json\t'One JSON document, even if the command fails'"
-complete -c provender -n "__fish_provender_using_subcommand login" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
-always\t'Always'
-never\t'Never'"
-complete -c provender -n "__fish_provender_using_subcommand login" -l no-browser -d 'Print the login URL instead of opening a browser'
-complete -c provender -n "__fish_provender_using_subcommand login" -l token-stdin -d 'Read a token from standard input; needs HOST'
-complete -c provender -n "__fish_provender_using_subcommand login" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand login" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
-complete -c provender -n "__fish_provender_using_subcommand login" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand login" -l json -d 'Short for `--format json`'
-complete -c provender -n "__fish_provender_using_subcommand login" -l no-progress -d 'Do not show progress bars'
-complete -c provender -n "__fish_provender_using_subcommand login" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand logout" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -f -a "(__fish_complete_directories)"
 complete -c provender -n "__fish_provender_using_subcommand logout" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand logout" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
@@ -1171,28 +1171,28 @@ complete -c provender -n "__fish_provender_using_subcommand man" -s q -l quiet -
 complete -c provender -n "__fish_provender_using_subcommand man" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
 complete -c provender -n "__fish_provender_using_subcommand man" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand man" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock check upgrade exec mirror outdated diff tree list verify serve publish login logout auth versions explain cache completions man help" -f -a "install" -d 'Install providers and modules, as `terraform init` does'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock check upgrade exec mirror outdated diff tree list verify serve publish login logout auth versions explain cache completions man help" -f -a "lock" -d 'Lock providers, for several platforms at once, and modules'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock check upgrade exec mirror outdated diff tree list verify serve publish login logout auth versions explain cache completions man help" -f -a "check" -d 'Check the lock files of a pull request'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock check upgrade exec mirror outdated diff tree list verify serve publish login logout auth versions explain cache completions man help" -f -a "upgrade" -d 'Upgrade the versions in the configuration, and lock them'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock check upgrade exec mirror outdated diff tree list verify serve publish login logout auth versions explain cache completions man help" -f -a "exec" -d 'Run a command whose `terraform init` uses `provender`'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock check upgrade exec mirror outdated diff tree list verify serve publish login logout auth versions explain cache completions man help" -f -a "mirror" -d 'Add providers and modules to a mirror'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock check upgrade exec mirror outdated diff tree list verify serve publish login logout auth versions explain cache completions man help" -f -a "outdated" -d 'Show which providers and modules have newer versions'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock check upgrade exec mirror outdated diff tree list verify serve publish login logout auth versions explain cache completions man help" -f -a "diff" -d 'Show which locked packages differ between git revisions'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock check upgrade exec mirror outdated diff tree list verify serve publish login logout auth versions explain cache completions man help" -f -a "tree" -d 'Show the modules and providers of a root module as a tree'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock check upgrade exec mirror outdated diff tree list verify serve publish login logout auth versions explain cache completions man help" -f -a "list" -d 'List locked and installed packages, or print an SBOM'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock check upgrade exec mirror outdated diff tree list verify serve publish login logout auth versions explain cache completions man help" -f -a "verify" -d 'Verify lock files and installed packages'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock check upgrade exec mirror outdated diff tree list verify serve publish login logout auth versions explain cache completions man help" -f -a "serve" -d 'Serve a mirror to unmodified `terraform`, `tofu` and `git`'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock check upgrade exec mirror outdated diff tree list verify serve publish login logout auth versions explain cache completions man help" -f -a "publish" -d 'Publish your own module or provider'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock check upgrade exec mirror outdated diff tree list verify serve publish login logout auth versions explain cache completions man help" -f -a "login" -d 'Log in to a registry, also for `terraform` and `tofu`'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock check upgrade exec mirror outdated diff tree list verify serve publish login logout auth versions explain cache completions man help" -f -a "logout" -d 'Remove the stored token of a host'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock check upgrade exec mirror outdated diff tree list verify serve publish login logout auth versions explain cache completions man help" -f -a "auth" -d 'Manage credentials: `status`, `token`, `install-helper`'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock check upgrade exec mirror outdated diff tree list verify serve publish login logout auth versions explain cache completions man help" -f -a "versions" -d 'List the available versions of a provider, module or repository'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock check upgrade exec mirror outdated diff tree list verify serve publish login logout auth versions explain cache completions man help" -f -a "explain" -d 'Show where a provider would be downloaded from, and why'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock check upgrade exec mirror outdated diff tree list verify serve publish login logout auth versions explain cache completions man help" -f -a "cache" -d 'Manage the cache: `info`, `dir`, `verify`, `gc`, `clean`'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock check upgrade exec mirror outdated diff tree list verify serve publish login logout auth versions explain cache completions man help" -f -a "completions" -d 'Print the completion script for a shell'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock check upgrade exec mirror outdated diff tree list verify serve publish login logout auth versions explain cache completions man help" -f -a "man" -d 'Print the manual page, or write all pages into a directory'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock check upgrade exec mirror outdated diff tree list verify serve publish login logout auth versions explain cache completions man help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock verify mirror login check upgrade exec outdated diff tree list serve publish logout auth versions explain cache completions man help" -f -a "install" -d 'Install providers and modules, as `terraform init` does'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock verify mirror login check upgrade exec outdated diff tree list serve publish logout auth versions explain cache completions man help" -f -a "lock" -d 'Lock providers, for several platforms at once, and modules'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock verify mirror login check upgrade exec outdated diff tree list serve publish logout auth versions explain cache completions man help" -f -a "verify" -d 'Verify lock files and installed packages'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock verify mirror login check upgrade exec outdated diff tree list serve publish logout auth versions explain cache completions man help" -f -a "mirror" -d 'Add providers and modules to a mirror'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock verify mirror login check upgrade exec outdated diff tree list serve publish logout auth versions explain cache completions man help" -f -a "login" -d 'Log in to a registry, also for `terraform` and `tofu`'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock verify mirror login check upgrade exec outdated diff tree list serve publish logout auth versions explain cache completions man help" -f -a "check" -d 'Check the lock files of a pull request'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock verify mirror login check upgrade exec outdated diff tree list serve publish logout auth versions explain cache completions man help" -f -a "upgrade" -d 'Upgrade the versions in the configuration, and lock them'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock verify mirror login check upgrade exec outdated diff tree list serve publish logout auth versions explain cache completions man help" -f -a "exec" -d 'Run a command whose `terraform init` uses `provender`'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock verify mirror login check upgrade exec outdated diff tree list serve publish logout auth versions explain cache completions man help" -f -a "outdated" -d 'Show which providers and modules have newer versions'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock verify mirror login check upgrade exec outdated diff tree list serve publish logout auth versions explain cache completions man help" -f -a "diff" -d 'Show which locked packages differ between git revisions'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock verify mirror login check upgrade exec outdated diff tree list serve publish logout auth versions explain cache completions man help" -f -a "tree" -d 'Show the modules and providers of a root module as a tree'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock verify mirror login check upgrade exec outdated diff tree list serve publish logout auth versions explain cache completions man help" -f -a "list" -d 'List locked and installed packages, or print an SBOM'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock verify mirror login check upgrade exec outdated diff tree list serve publish logout auth versions explain cache completions man help" -f -a "serve" -d 'Serve a mirror to unmodified `terraform`, `tofu` and `git`'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock verify mirror login check upgrade exec outdated diff tree list serve publish logout auth versions explain cache completions man help" -f -a "publish" -d 'Publish your own module or provider'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock verify mirror login check upgrade exec outdated diff tree list serve publish logout auth versions explain cache completions man help" -f -a "logout" -d 'Remove the stored token of a host'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock verify mirror login check upgrade exec outdated diff tree list serve publish logout auth versions explain cache completions man help" -f -a "auth" -d 'Manage credentials: `status`, `token`, `install-helper`'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock verify mirror login check upgrade exec outdated diff tree list serve publish logout auth versions explain cache completions man help" -f -a "versions" -d 'List the available versions of a provider, module or repository'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock verify mirror login check upgrade exec outdated diff tree list serve publish logout auth versions explain cache completions man help" -f -a "explain" -d 'Show where a provider would be downloaded from, and why'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock verify mirror login check upgrade exec outdated diff tree list serve publish logout auth versions explain cache completions man help" -f -a "cache" -d 'Manage the cache: `info`, `dir`, `verify`, `gc`, `clean`'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock verify mirror login check upgrade exec outdated diff tree list serve publish logout auth versions explain cache completions man help" -f -a "completions" -d 'Print the completion script for a shell'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock verify mirror login check upgrade exec outdated diff tree list serve publish logout auth versions explain cache completions man help" -f -a "man" -d 'Print the manual page, or write all pages into a directory'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock verify mirror login check upgrade exec outdated diff tree list serve publish logout auth versions explain cache completions man help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "list" -d 'List the providers and modules in a mirror'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "verify" -d 'Verify a mirror, or check that it has the locked packages'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "prune" -d 'Remove unused versions from a mirror'
