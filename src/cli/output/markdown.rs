@@ -17,7 +17,7 @@ use provender_project::{
     ChangeDetails, ChangeKind, ContentChange, DependencyAddr, DependencyRelease, VersionChange,
     VersionChanges,
 };
-use provender_upgrade::{UpgradeCandidates, UpgradeTarget};
+use provender_upgrade::{UpgradeBlocker, UpgradeCandidates, UpgradeTarget};
 
 use crate::output::abbreviation::{abbreviate, is_verbose};
 use crate::output::error_report::ErrorReport;
@@ -93,11 +93,14 @@ pub(super) fn candidates_table(groups: &[Vec<&UpgradeCandidates>]) -> Lines {
 }
 
 /// A list of the releases that an upgrade has not taken, with a line for each reason. A reason
-/// that may quote a registry or a module is a code span, too.
+/// that may quote a registry or a module is a code span, too. A release that is too new is left out,
+/// since the run has a note with its date.
 pub(super) fn held_back_list(rows: &[&UpgradeCandidates]) -> Vec<String> {
     let mut groups = BTreeMap::<_, (String, BTreeSet<String>)>::new();
     for row in rows {
-        let held = row.held_back.iter().map(|held| {
+        let held = row.held_back.iter();
+        let held = held.filter(|held| !matches!(held.blocker, UpgradeBlocker::TooNew { .. }));
+        let held = held.map(|held| {
             (&held.release, held.blocker.cause(), code(&held.blocker.reason().replace('`', "")))
         });
         let beyond_target = if row.target == UpgradeTarget::Patch {

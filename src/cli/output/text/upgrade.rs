@@ -62,10 +62,13 @@ impl Report for UpgradeReport {
             return;
         }
 
+        let warnings = warnings.iter().map(|text| list_item(text, &BTreeSet::new()));
+        let (too_new, warnings) = warnings.partition(|item| item.contains(" is held back until "));
+
         let mut lines = changes_table(&self.changes, ReleaseDetails::Shown);
         for (title, list) in [
-            ("Warnings:", warnings.iter().map(|text| list_item(text, &BTreeSet::new())).collect()),
-            ("Held back:", held_back_list(&own_rows(self))),
+            ("Warnings:", warnings),
+            ("Held back:", [held_back_list(&own_rows(self)), too_new].concat()),
             ("Left out:", left_out_list(self)),
         ] {
             if !list.is_empty() {
