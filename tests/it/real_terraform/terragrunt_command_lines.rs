@@ -48,6 +48,10 @@ fn assert_gate_and_mirror_apply(round: usize) {
     origins.lock_and_mirror(&[]);
     deny(&origins, &rule);
     origins.live.base.context.env("TG_NO_CAS", "true");
+    if !origins.live.is_current() {
+        // Terragrunt 1.0 has `--no-discovery-auth-provider-cmd` only as an experiment.
+        origins.live.base.context.env("TG_EXPERIMENT", "opt-out-auth");
+    }
     origins.git_host.intercept(|_| Some(Reply::status(403)));
     origins.git_host.clear_requests();
 

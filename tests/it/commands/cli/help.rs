@@ -14,7 +14,7 @@ fn short_help_fits_a_screen_and_long_help_has_every_option_in_100_lines() {
 #[test]
 fn main_help_opens_with_the_main_commands() {
     let fixture = Fixture::standard();
-    let expected = ["install", "lock", "check", "upgrade", "exec", "mirror"];
+    let expected = ["install", "lock", "verify", "mirror", "login", "check"];
 
     for help in [fixture.run(["-h"]).stdout, fixture.run(["--help"]).stdout, fixture.run([]).stderr]
     {

@@ -1,4 +1,4 @@
-//! `diff`: the lock files of two revisions. Without a changed module, it needs no registry.
+//! `diff`: the lock files of two revisions. These tests run offline, since their sources do not exist.
 
 mod findings;
 
@@ -58,7 +58,7 @@ fn write_modules(cx: &TestContext, dir: &str, entries: &[String]) {
 }
 
 fn run_diff(cx: &TestContext, arguments: &[&str]) -> Outcome {
-    cx.run(["diff"].iter().chain(arguments))
+    cx.run(["diff", "--offline"].iter().chain(arguments))
 }
 
 fn diff_text(cx: &TestContext, arguments: &[&str]) -> String {
@@ -106,8 +106,10 @@ fn checkout_with_all_changes() -> TestContext {
 fn screen_has_changed_hashes_first_and_fits_80_columns() {
     let cx = checkout_with_all_changes();
 
-    let screen =
-        provender_test_support::terminal::screen(cx.command(["diff", "--color", "never"]), 80);
+    let screen = provender_test_support::terminal::screen(
+        cx.command(["diff", "--offline", "--color", "never"]),
+        80,
+    );
 
     assert!(screen.lines().all(|line| line.chars().count() <= 80), "{screen}");
     assert_snapshot!(screen, @"
@@ -124,6 +126,8 @@ fn screen_has_changed_hashes_first_and_fits_80_columns() {
     new hashes for hashicorp/tls in envs/dev, envs/prod, envs/staging and 1
       more; only `provender check` verifies them
     no module lock, so not compared: the remote modules of legacy
+    not compared: the calls of changed modules in envs/dev, envs/prod,
+      envs/staging and 1 more, which are unreadable or not checked out
     ");
 }
 
@@ -143,6 +147,8 @@ fn markdown_has_marks_and_links() {
     new hashes for `hashicorp/tls` in `envs/dev`, `envs/prod`, `envs/staging` and 1 more; only `provender check` verifies them
 
     no module lock, so not compared: the remote modules of `legacy`
+
+    not compared: the calls of changed modules in `envs/dev`, `envs/prod`, `envs/staging` and 1 more, which are unreadable or not checked out
     ");
 }
 
@@ -220,7 +226,9 @@ fn new_name_or_spelling_does_not_hide_a_moved_tag() {
         commit(&cx);
         write_modules(&cx, ".", &entries);
 
-        assert_eq!(diff_text(&cx, &[]), expected, "{entries:?}");
+        let text = diff_text(&cx, &[]);
+        let changes = text.split("not compared: the calls").next().unwrap();
+        assert_eq!(changes, expected, "{entries:?}");
     }
 }
 
@@ -561,7 +569,9 @@ fn text_from_a_lock_file_stays_text() {
     write_modules(&cx, "[a](b)", &entries[..1]);
     write_modules(&cx, ".", &entries);
 
-    let table = diff_text(&cx, &["--format", "markdown"]);
+    let text = diff_text(&cx, &["--format", "markdown"]);
+    let (table, _) = text.split_once("\n\nnot compared").expect(&text);
+    assert!(!text.split('`').step_by(2).any(|outside| outside.contains('[')), "{text}");
     for row in table.lines().skip(2) {
         let outside_code: String = row.split('`').step_by(2).collect();
         assert!(!outside_code.contains(['[', '<', '(']), "{row}");
@@ -613,7 +623,13 @@ fn commit_pin_has_the_version_in_its_comment() {
 
     assert_snapshot!(diff_text(&cx, &[]) + &diff_text(&cx, &["--format", "markdown"]), @"
     ~ github.com/acme/network v1.9.0@aaaaaaa -> v2.0.0@bbbbbbb (major)
+      not compared: the new version was not read (main.tf:1)
     ~ github.com/acme/network v3.0.0@ccccccc -> ddddddd
+    **Check these calls before you merge:**
+
+    - `github.com/acme/network` from `v1.9.0@aaaaaaa` to `v2.0.0@bbbbbbb`
+      - not compared: the new version was not read (`main.tf:1`)
+
     | Package | Old | New | Root modules |
     |---|---|---|---|
     | `github.com/acme/network` | `v1.9.0@aaaaaaa` | `v2.0.0@bbbbbbb` **major** ([compare](https://github.com/acme/network/compare/aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa...bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb)) | `.` |
@@ -641,5 +657,6 @@ fn major_step_is_marked_across_a_move_to_the_other_tool() {
     ~ registry.opentofu.org/hashicorp/aws 5.0.0 -> 6.0.0 (major)
     ~ registry.opentofu.org/acme/vpc/aws 1.0.0 -> 2.0.0 (major)
     moved 3 packages to the other tool's registry, with new hashes
+    not compared: the calls of changed modules, which are unreadable or not checked out
     ");
 }

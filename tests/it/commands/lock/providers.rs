@@ -554,7 +554,9 @@ fn commands_agree_on_which_missing_platforms_fail() {
     let expect = |command: &str, platforms: &[&str], code: i32| {
         let line = format!("{command} --platform {}", platforms.join(","));
         let outcome = fixture.cx.run(line.split(' ')).expect_code(code);
-        assert!(outcome.to_string().contains(platforms[0]), "{line}: {outcome}");
+        let is_silent =
+            code == 0 && command.starts_with("lock") && !outcome.stdout.contains("wrote");
+        assert_eq!(outcome.to_string().contains(platforms[0]), !is_silent, "{line}: {outcome}");
     };
 
     for (command, code) in [

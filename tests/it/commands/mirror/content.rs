@@ -195,7 +195,7 @@ fn international_host_has_packages_under_unicode_and_documents_under_punycode() 
 }
 
 #[test]
-fn host_with_a_port_is_mirrored_with_a_warning() {
+fn host_with_a_port_is_mirrored_with_a_note() {
     let net = ProviderSpec::new("acme/net").version("1.0.0");
     let dns = ProviderSpec::new("acme/dns").version("1.0.0");
     let mut fixture = Fixture::with_providers([net, dns]);
@@ -208,7 +208,7 @@ fn host_with_a_port_is_mirrored_with_a_warning() {
     --- stdout
     mirrored 2 provider packages (2.7 KiB)
     --- stderr
-    warning: `localhost:[PORT]` has a port in its hostname, so the tools can use this mirror for it as a filesystem mirror or through `host` blocks, but not as a network mirror
+    note: `localhost:[PORT]` has a port in its hostname, so the tools can use this mirror for it as a filesystem mirror or through `host` blocks, but not as a network mirror
     + localhost:[PORT]/acme/dns 1.0.0
     + localhost:[PORT]/acme/net 1.0.0
     ");

@@ -162,7 +162,9 @@ fn unknown_needs_fail_every_command_after_the_other_root_modules() {
     assert!(has(&fixture, "2.0.0_linux_amd64.zip"), "{pruned}");
 
     for outcome in [mirrored, pruned, verify(&fixture, &["--root", ".", "other"])] {
-        assert!(outcome.stderr.contains("add it to `exclude`"), "{outcome}");
+        // No pattern excludes the directory of the run.
+        assert!(outcome.stderr.contains("`--var name=VALUE`"), "{outcome}");
+        assert!(!outcome.stderr.contains("exclude"), "{outcome}");
         outcome.expect_code(exit_code::NOT_FOUND);
     }
 }

@@ -28,7 +28,7 @@ fn deny() -> String {
 #[track_caller]
 fn assert_denial_reported(outcome: &Outcome) {
     assert_eq!(outcome.code, 0, "{outcome}");
-    assert!(outcome.stderr.contains(&format!("warning: {DENIED}\n")), "{outcome}");
+    assert!(outcome.stderr.contains(&format!("note: {DENIED}\n")), "{outcome}");
 }
 
 #[test]

@@ -43,18 +43,18 @@ fn denied_and_young_releases_are_skipped() {
     let rules = format!("min_age = \"7d\"\ndeny \"{HOST}/acme/net@1.2.0\" {{}}\n");
     fixture.cx.write("provender.hcl", rules);
 
-    assert_snapshot!(run_upgrade(&fixture, &["--format", "markdown", "-q"]), @"
-    code: 0
-    --- stdout
+    let text = run_upgrade(&fixture, &["--format", "markdown", "-q"]).expect_code(0).stdout;
+    let (start, end) = text.split_once(" until ").expect(&text);
+    assert_snapshot!(start, @"
     | Package | Old | New | Age | Signer | Root modules |
     |---|---|---|---|---|---|
     | `registry.example.test/acme/net` | `1.0.0` | `1.1.0` | 30 days |  | `.` |
 
     Held back:
 
-    - `registry.example.test/acme/net` `1.3.0`: `it is too new`
-    --- stderr
+    - `registry.example.test/acme/net 1.3.0 is held back
     ");
+    assert!(end.ends_with(" UTC, because it is too new`\n") && end.lines().count() == 1, "{text}");
     assert_eq!(fixture.cx.read("main.tf"), required_providers([("acme/net", "1.1.0")]));
 
     let held_back = &fixture.run(["outdated", "--json"]).result()["outdated"][0]["held_back"];

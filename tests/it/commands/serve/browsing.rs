@@ -53,9 +53,13 @@ pub(super) fn serve_module(versions: &[&str]) -> (Fixture, MirrorServer) {
     (fixture, server)
 }
 
-/// Writes the catalog of a module whose packages are not stored.
+/// Writes the catalog of a module whose packages are intact, but no archives.
 fn write_module(cx: &TestContext, address: &str, versions: &[&str]) {
-    let package = json!({ "sha256": "0".repeat(64), "size": 1 });
+    for version in versions {
+        cx.write(&format!("mirror/modules/{address}/{version}/module.zip"), "x");
+    }
+
+    let package = json!({ "sha256": archive_digest(b"x"), "size": 1 });
     let entry =
         |version| json!({ "contents": { "module": { "version": version, "package": package } } });
     write_catalog(
@@ -535,7 +539,8 @@ fn search_leads_to_the_submodule_and_the_version_that_it_names() {
         "only_in_2 1.0.0",
     ] {
         search(&mut browser, &server, query);
-        assert_eq!(browser.text(".results :is(.submodules, .latest)"), "1.0.0", "{query}");
+        assert_eq!(browser.text(".results .submodules"), "", "{query}");
+        assert_has(&browser.text(".results .latest"), &["1.0.0 has no submodule"], &[]);
     }
 }
 
@@ -552,9 +557,7 @@ fn list_marks_a_deprecated_module_and_a_provider_names_its_signer() {
     let server = MirrorServer::start(&fixture.cx, "mirror");
 
     browser.open(&server.url);
-    // The module has no package, which the server may have noticed by now.
-    let badges = browser.text(".results .badge").replace("needs attention\n", "");
-    assert_eq!(badges, "signed\ndeprecated");
+    assert_eq!(browser.text(".results .badge"), "signed\ndeprecated");
     browser.follow(".results a");
     assert_has(&browser.text("aside"), &["@example.test>"], &[]);
 

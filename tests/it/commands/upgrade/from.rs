@@ -67,13 +67,13 @@ fn screen_at_80_columns() {
     insta::assert_snapshot!(screen, @r#"
     warning: in `prod`, `registry.example.test/acme/dns` stays at 2.0.0, because
       `dev` has the older version 1.0.0
-    ~ registry.example.test/acme/net 1.0.0 -> 2.0.0 (major)
-    would edit prod/main.tf
     --- a/prod/main.tf
     +++ b/prod/main.tf
     @@ -5 +5 @@
     -      version = "1.0.0"
     +      version = "2.0.0"
+    ~ registry.example.test/acme/net 1.0.0 -> 2.0.0 (major)
+    would edit prod/main.tf
     "#);
 }
 

@@ -332,7 +332,7 @@ fn major_is_advised_only_if_it_moves_the_version() {
 }
 
 #[test]
-fn one_reason_has_one_warning_with_all_its_packages() {
+fn one_reason_has_one_note_with_all_its_packages() {
     let fixture = registry_with_remote_module().locking_only_linux();
     git_init(&fixture.cx.work_dir());
     for name in ["a", "b"] {
@@ -346,8 +346,7 @@ fn one_reason_has_one_warning_with_all_its_packages() {
     }
 
     assert_snapshot!(fixture.run(["upgrade", "--root", "dev"]).stderr, @"
-    warning: `registry.example.test/acme/a/any` 1.1.0, `registry.example.test/acme/b/any` 1.1.0 are held back in dev: `shared/a.tf` is also used by the root module `prod` (likewise in 1 more file; `-v` names all)
-    hint: repeat the command with `--recursive` at the top of the repository
+    note: `registry.example.test/acme/a/any` 1.1.0, `registry.example.test/acme/b/any` 1.1.0 are held back in dev: `shared/a.tf` is also used by the root module `prod` (likewise in 1 more file; `-v` names all); repeat the command with `--recursive` at the top of the repository
     ");
 }
 

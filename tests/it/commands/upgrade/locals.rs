@@ -39,7 +39,7 @@ fn version_is_edited_where_it_is_defined() {
 }
 
 #[test]
-fn local_with_another_use_stays_and_the_warning_names_that() {
+fn local_with_another_use_stays_and_the_note_names_that() {
     let mut warnings = String::new();
     for (file, text) in [
         ("tags.tf", "output \"tags\" {\n  value = { version = local.v }\n}\n".to_owned()),
@@ -61,16 +61,11 @@ fn local_with_another_use_stays_and_the_warning_names_that() {
         assert!(fixture.cx.read("locals.tf").contains("1.0.0"), "{warnings}");
     }
     assert_snapshot!(warnings, @"
-    warning: `acme/far/any` 1.1.0 is held back: cannot edit `locals.tf:2`, because `tags.tf:2` also uses `local.v`
-    hint: give the version a local of its own, or edit it by hand
-    warning: `acme/far/any` 1.1.0 is held back: cannot edit `locals.tf:2`, because `tags.tf:5` also uses `local.v`
-    hint: give the version a local of its own, or edit it by hand
-    warning: `acme/far/any` 1.1.0 is held back: cannot edit `locals.tf:2`, because `tags.tf.json:1` also uses `local.v`
-    hint: give the version a local of its own, or edit it by hand
-    warning: `acme/far/any` 1.1.0, `acme/near/any` 1.1.0 are held back: cannot edit `locals.tf:2`, because another package also uses `local.v`
-    hint: give the version a local of its own, or edit it by hand
-    warning: `acme/far/any` 1.1.0 is held back: cannot edit `locals.tf:3`, because the file is generated
-    hint: edit its template and generate it, then run this command again
+    note: `acme/far/any` 1.1.0 is held back: cannot edit `locals.tf:2`, because `tags.tf:2` also uses `local.v`; give the version a local of its own, or edit it by hand
+    note: `acme/far/any` 1.1.0 is held back: cannot edit `locals.tf:2`, because `tags.tf:5` also uses `local.v`; give the version a local of its own, or edit it by hand
+    note: `acme/far/any` 1.1.0 is held back: cannot edit `locals.tf:2`, because `tags.tf.json:1` also uses `local.v`; give the version a local of its own, or edit it by hand
+    note: `acme/far/any` 1.1.0, `acme/near/any` 1.1.0 are held back: cannot edit `locals.tf:2`, because another package also uses `local.v`; give the version a local of its own, or edit it by hand
+    note: `acme/far/any` 1.1.0 is held back: cannot edit `locals.tf:3`, because the file is generated; edit its template and generate it, then run this command again
     ");
 }
 

@@ -50,7 +50,7 @@ fn only_the_characters_of_versions_change() {
     -  version = "~> 1.0.0" # "1.0.0"
     +  version = "~> 1.1.0" # "1.0.0"
     --- stderr
-    warning: `registry.example.test/acme/net` 1.2.0 is held back: module `far` from `registry.example.test/acme/far/any` 1.1.0 requires `< 1.2.0` (<package>/main.tf:3)
+    note: `registry.example.test/acme/net` 1.2.0 is held back: module `far` from `registry.example.test/acme/far/any` 1.1.0 requires `< 1.2.0` (<package>/main.tf:3)
     ~ registry.example.test/acme/net 1.0.0 -> 1.1.0
     ~ registry.example.test/acme/far/any 1.0.0 -> 1.1.0
     would edit main.tf
@@ -68,7 +68,7 @@ fn only_the_characters_of_versions_change() {
     wrote .provender.lock.hcl
     locked 1 provider package (1.3 KiB) and 1 module
     --- stderr
-    warning: `registry.example.test/acme/net` 1.2.0 is held back: module `far` from `registry.example.test/acme/far/any` 1.1.0 requires `< 1.2.0` (<package>/main.tf:3)
+    note: `registry.example.test/acme/net` 1.2.0 is held back: module `far` from `registry.example.test/acme/far/any` 1.1.0 requires `< 1.2.0` (<package>/main.tf:3)
     ");
     assert_eq!(fixture.cx.read("main.tf"), text("=1.1.0", "~> 1.1.0"));
 
@@ -195,7 +195,7 @@ fn named_module_is_held_back_by_a_pinned_provider() {
     wrote .provender.lock.hcl
     locked 1 provider package (1.3 KiB) and 1 module
     --- stderr
-    warning: `registry.example.test/acme/far/any` 1.1.0 is held back: it requires `registry.example.test/acme/net` `>= 1.1.0`, which other constraints exclude; upgrade both together
+    note: `registry.example.test/acme/far/any` 1.1.0 is held back: it requires `registry.example.test/acme/net` `>= 1.1.0`, which other constraints exclude; upgrade both together
     ");
     assert_eq!(fixture.cx.read("main.tf"), text);
 }
@@ -302,8 +302,8 @@ fn json_is_edited_but_computed_and_outside_versions_are_reported() {
     fixture.root_in("outside", [("acme/net", "~> 1.1.0")]);
 
     assert_snapshot!(run_upgrade(&fixture, &["-C", "repo", "--tool", "tofu"]).expect_code(0).stderr, @"
-    warning: `registry.example.test/acme/net` 1.2.0 is held back: cannot edit `outside/main.tf:3`, because it is not a file of the repository
-    warning: `registry.example.test/acme/far/any` 1.1.0 is held back: cannot edit `repo/main.tf:3`, because it is not a plain string
+    note: `registry.example.test/acme/net` 1.2.0 is held back: cannot edit `outside/main.tf:3`, because it is not a file of the repository
+    note: `registry.example.test/acme/far/any` 1.1.0 is held back: cannot edit `repo/main.tf:3`, because it is not a plain string
     ");
 
     assert_eq!(fixture.cx.read("repo/versions.tf.json"), json("~> 1.1.0"));

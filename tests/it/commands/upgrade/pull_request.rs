@@ -5,9 +5,7 @@ use provender_test_support::archive::{archive_file, zip};
 use provender_test_support::fixtures::basic::required_providers;
 use provender_test_support::fixtures::names::HOST;
 use provender_test_support::fixtures::served_mirror::assert_has;
-use provender_test_support::fixtures::upgrade::{
-    locks_version, publish_module_releases, run_upgrade,
-};
+use provender_test_support::fixtures::upgrade::{publish_module_releases, run_upgrade};
 use provender_test_support::module::versioned_call;
 
 use super::breaking_changes::{call, markdown, with_releases};
@@ -21,7 +19,7 @@ fn raised_required_version_is_named_with_its_module() {
     let text = markdown(&fixture).stdout;
 
     let (_, warnings) = text.split_once("Warnings:").expect(&text);
-    assert_has(warnings, &["`required_version`", "far", "1.11.1"], &[]);
+    assert_has(warnings, &["required_version", "module far", "1.11.1"], &[]);
 }
 
 #[test]
@@ -35,9 +33,8 @@ fn provider_is_removed_only_if_its_entry_is() {
 
         let outcome = run_upgrade(&fixture, &["--major", "--format", "markdown"]).expect_code(0);
 
-        let is_locked = fixture.cx.work_dir().join(".terraform.lock.hcl").exists()
-            && locks_version(&fixture, ".", "1.0.0");
-        assert!(is_locked || !has_state);
+        let is_locked = fixture.lock_file().is_some_and(|text| text.contains("acme/net"));
+        assert_eq!(is_locked, has_state);
         assert_eq!(outcome.stdout.contains("**removed**"), !is_locked, "{outcome}");
     }
 }

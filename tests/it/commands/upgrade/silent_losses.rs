@@ -101,7 +101,7 @@ fn constraint_that_an_override_hides_is_named() {
 
         let outcome = run_upgrade(&fixture, &["--major"]).expect_code(0);
 
-        let finding = format!("provider {HOST}/acme/net must now be {constraint}");
+        let finding = format!("provider {HOST}/acme/net must now be `{constraint}`");
         assert_eq!(outcome.stdout.contains(&finding), is_unmet, "{outcome}");
     }
 }

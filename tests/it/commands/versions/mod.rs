@@ -69,7 +69,7 @@ fn invalid_versions_and_registry_warnings_are_shown() {
     1.0.0    5.0        darwin_arm64, linux_amd64
     --- stderr
     warning: the registry has a warning about `registry.example.test/acme/net`: This provider is no longer maintained.
-    warning: skipped versions of `registry.example.test/acme/net` that cannot be parsed: `v2`, `nightly`
+    note: skipped versions of `registry.example.test/acme/net` that cannot be parsed: `v2`, `nightly`
     ");
 }
 
