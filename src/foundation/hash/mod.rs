@@ -11,4 +11,4 @@ mod package_identity;
 
 pub use digest::{Sha256Digest, Sha256Hasher};
 pub use package_hash::{HashScheme, ModuleHash, PackageHash};
-pub use package_identity::{CommitId, CommitIdError, PackageIdentity};
+pub use package_identity::{CommitId, PackageIdentity};

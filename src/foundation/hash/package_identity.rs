@@ -5,6 +5,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
+use crate::diagnostic::ParseError;
 use crate::hash::digest::Sha256Digest;
 use crate::macros::{deserialize_from_string, display_field, serialize_as_string};
 
@@ -24,11 +25,6 @@ pub enum PackageIdentity {
 /// The id of a commit: 40 lower-case hex digits, or 64 in SHA-256 repositories.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct CommitId(String);
-
-/// A text that is not a full commit id.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("`{0}` is not a commit id; expected 40 or 64 hexadecimal digits")]
-pub struct CommitIdError(pub(crate) String);
 
 impl PackageIdentity {
     /// The commit, for a package from a repository.
@@ -59,15 +55,16 @@ impl CommitId {
 }
 
 impl FromStr for CommitId {
-    type Err = CommitIdError;
+    type Err = ParseError;
 
-    fn from_str(text: &str) -> Result<Self, CommitIdError> {
+    fn from_str(text: &str) -> Result<Self, ParseError> {
         let is_hex = |digit: u8| matches!(digit, b'0'..=b'9' | b'a'..=b'f');
         if matches!(text.len(), 40 | 64) && text.bytes().all(is_hex) {
-            Ok(Self(text.to_owned()))
-        } else {
-            Err(CommitIdError(text.to_owned()))
+            return Ok(Self(text.to_owned()));
         }
+
+        let message = format!("`{text}` is not a commit id; expected 40 or 64 hexadecimal digits");
+        Err(ParseError::local(message))
     }
 }
 

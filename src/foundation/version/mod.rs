@@ -21,7 +21,7 @@ pub use constraint::{Constraint, ConstraintOp, Prereleases};
 pub use constraints::{ConstraintsError, VersionConstraints};
 pub use latest::{LatestVersions, MajorMinor, VersionGrouping};
 pub use module_constraints::{ModuleConstraints, PrereleaseSyntax};
-pub use module_version::{ModuleVersion, ModuleVersionError};
+pub use module_version::ModuleVersion;
 pub use provider_version::Version;
 pub use tag::{TagConstraint, VersionTag};
 

@@ -9,7 +9,7 @@ use std::cmp::Ordering;
 use std::fmt;
 use std::str::FromStr;
 
-use crate::diagnostic::{Classification, Classify, ErrorKind};
+use crate::diagnostic::ParseError;
 use crate::macros::{deserialize_from_string, serialize_as_string};
 
 /// The minimum count of numbers in the normal form.
@@ -106,10 +106,11 @@ fn prerelease_sort_keys(pre: &str) -> impl Iterator<Item = impl Ord + '_> {
 }
 
 impl FromStr for ModuleVersion {
-    type Err = ModuleVersionError;
+    type Err = ParseError;
 
-    fn from_str(text: &str) -> Result<Self, ModuleVersionError> {
-        parse_version(text).ok_or_else(|| ModuleVersionError(text.to_owned()))
+    fn from_str(text: &str) -> Result<Self, ParseError> {
+        parse_version(text)
+            .ok_or_else(|| ParseError::new(format!("`{text}` is not a module version")))
     }
 }
 
@@ -202,17 +203,6 @@ impl fmt::Display for ModuleVersion {
 
 serialize_as_string!(ModuleVersion);
 deserialize_from_string!(ModuleVersion);
-
-/// A text that is not a module version.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("`{0}` is not a module version")]
-pub struct ModuleVersionError(String);
-
-impl Classify for ModuleVersionError {
-    fn classify(&self) -> Classification {
-        ErrorKind::Usage.into()
-    }
-}
 
 #[cfg(test)]
 mod tests {

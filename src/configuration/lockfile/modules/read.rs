@@ -20,11 +20,12 @@ use std::collections::BTreeMap;
 use provender_foundation::address::{
     CallKey, ModuleSourceId, PackageSubdir, join_subdir, split_subdir,
 };
+use provender_foundation::diagnostic::ParseError;
 use provender_foundation::hash::{
-    CommitIdError, HashScheme, ModuleHash, PackageHash, PackageIdentity, Sha256Digest,
+    HashScheme, ModuleHash, PackageHash, PackageIdentity, Sha256Digest,
 };
 use provender_foundation::hcl::{Block, Body, HclDecoder, HclFileError, HclMessage, read_hcl_file};
-use provender_foundation::version::{ModuleVersion, ModuleVersionError};
+use provender_foundation::version::ModuleVersion;
 
 use crate::lockfile::file::{RepeatedEntries, conflict_hint};
 use crate::lockfile::modules::locked::{LockedModule, ModuleLock, named_directory};
@@ -287,8 +288,7 @@ fn with_subdir(package: &ModuleSourceId, subdir: &str) -> Result<ModuleSourceId,
 }
 
 fn read_version(text: &str) -> Result<ModuleVersion, String> {
-    let version: ModuleVersion =
-        text.parse().map_err(|error: ModuleVersionError| error.to_string())?;
+    let version: ModuleVersion = text.parse().map_err(|error: ParseError| error.to_string())?;
     if version.to_string() == text {
         return Ok(version);
     }
@@ -296,7 +296,7 @@ fn read_version(text: &str) -> Result<ModuleVersion, String> {
 }
 
 fn read_commit(text: &str) -> Result<PackageIdentity, String> {
-    text.parse().map(PackageIdentity::Commit).map_err(|error: CommitIdError| error.to_string())
+    text.parse().map(PackageIdentity::Commit).map_err(|error: ParseError| error.to_string())
 }
 
 fn read_archive(text: &str) -> Result<PackageIdentity, String> {

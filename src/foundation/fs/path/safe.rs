@@ -6,6 +6,7 @@
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
+use crate::diagnostic::ParseError;
 use crate::fs::system;
 
 /// A relative path that stays below any root it is joined to.
@@ -35,14 +36,6 @@ pub enum UnsafePathReason {
     /// On Windows: the name of a device or a stream, for example.
     #[error("is not allowed on this system")]
     Reserved,
-}
-
-/// Why a text is not a safe relative path.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("`{}` {reason}", text.escape_debug())]
-pub struct SafePathError {
-    text: String,
-    reason: UnsafePathReason,
 }
 
 impl SafePath {
@@ -100,11 +93,13 @@ impl SafePath {
 }
 
 impl FromStr for SafePath {
-    type Err = SafePathError;
+    type Err = ParseError;
 
     /// Like `from_entry`, but refuses absolute paths and the root.
-    fn from_str(text: &str) -> Result<Self, SafePathError> {
-        let error = |reason| SafePathError { text: text.to_owned(), reason };
+    fn from_str(text: &str) -> Result<Self, ParseError> {
+        let error = |reason: UnsafePathReason| {
+            ParseError::local(format!("`{}` {reason}", text.escape_debug()))
+        };
         if text.starts_with(['/', '\\']) || has_drive(text) {
             return Err(error(UnsafePathReason::Absolute));
         }
@@ -123,8 +118,9 @@ fn has_drive(text: &str) -> bool {
 mod tests {
     use super::*;
 
-    fn reason(text: &str) -> UnsafePathReason {
-        text.parse::<SafePath>().unwrap_err().reason
+    fn assert_refused(text: &str, reason: UnsafePathReason) {
+        let error = text.parse::<SafePath>().unwrap_err();
+        assert_eq!(error.to_string(), format!("`{}` {reason}", text.escape_debug()));
     }
 
     #[test]
@@ -147,27 +143,27 @@ mod tests {
     #[test]
     fn refuses_path_traversal() {
         for text in ["..", "../a", "a/../../b", "a/..", "a\\..\\..\\b", "./../a"] {
-            assert_eq!(reason(text), UnsafePathReason::Traversal, "{text}");
+            assert_refused(text, UnsafePathReason::Traversal);
         }
     }
 
     #[test]
     fn refuses_absolute_path() {
         for text in ["/", "/etc/passwd", "//server/share", "\\\\server\\share", "\\a"] {
-            assert_eq!(reason(text), UnsafePathReason::Absolute, "{text}");
+            assert_refused(text, UnsafePathReason::Absolute);
         }
     }
 
     #[test]
     fn refuses_drive_letter() {
         for text in ["C:", "c:a", "C:\\a", "z:/a"] {
-            assert_eq!(reason(text), UnsafePathReason::Absolute, "{text}");
+            assert_refused(text, UnsafePathReason::Absolute);
         }
     }
 
     #[test]
     fn refuses_nul_byte_and_line_feed() {
-        assert_eq!(reason("a\nb"), UnsafePathReason::ControlCharacter);
+        assert_refused("a\nb", UnsafePathReason::ControlCharacter);
         let error = "a\0b".parse::<SafePath>().unwrap_err();
         assert_eq!(error.to_string(), "`a\\0b` contains a NUL byte or a line feed");
     }
@@ -192,7 +188,7 @@ mod tests {
     #[test]
     fn refuses_path_that_names_the_root_itself() {
         for text in ["", ".", "./", "././."] {
-            assert_eq!(reason(text), UnsafePathReason::Empty, "{text}");
+            assert_refused(text, UnsafePathReason::Empty);
         }
     }
 }

@@ -17,9 +17,9 @@ use provender_configuration::UnresolvedCall;
 use provender_foundation::address::{
     CallKey, ModuleSource, ModuleSourceId, Tool, clean_path, split_subdir,
 };
-use provender_foundation::diagnostic::{Classification, Classify, ErrorKind};
+use provender_foundation::diagnostic::{Classification, Classify, ErrorKind, ParseError};
 use provender_foundation::json::{self, JsonError};
-use provender_foundation::version::{ModuleConstraints, ModuleVersion, ModuleVersionError};
+use provender_foundation::version::{ModuleConstraints, ModuleVersion};
 
 /// The name of the manifest in the directory of installed modules.
 pub(crate) const MODULES_MANIFEST_NAME: &str = "modules.json";
@@ -241,7 +241,7 @@ pub enum ModulesManifestError {
     #[error("module `{0}` has an invalid directory")]
     Dir(String),
     #[error("module `{key}` has an invalid version")]
-    Version { key: String, source: ModuleVersionError },
+    Version { key: String, source: ParseError },
 }
 
 impl Classify for ModulesManifestError {
