@@ -2,8 +2,8 @@
 
 use clap::Args;
 
-use provender_foundation::address::{OciNameError, RepositoryTemplate};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::address::RepositoryTemplate;
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ParseError};
 use provender_packages::context::SourceArg;
 use provender_project::{DependencyScope, LockOptions, LockReport, LockRules, LockSelection, lock};
 
@@ -144,7 +144,7 @@ impl LockArgs {
 
 /// Parses the value of `-oci-mirror`. Unlike a template in the CLI configuration, the value may
 /// spell `${type}` as `{type}`, and needs no placeholder.
-fn parse_template(text: &str) -> Result<RepositoryTemplate, OciNameError> {
+fn parse_template(text: &str) -> Result<RepositoryTemplate, ParseError> {
     RepositoryTemplate::parse(&text.replace("${", "{").replace('{', "${"), true)
 }
 

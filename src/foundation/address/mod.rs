@@ -48,17 +48,13 @@ pub use module::{
     SourceAuthor, clean_path, is_identifier, join_subdir, short_repository, short_source,
     split_subdir,
 };
-pub use oci_repository::{
-    OciNameError, OciRepository, RepositoryTemplate, tag_to_version, version_to_tag,
-};
+pub use oci_repository::{OciRepository, RepositoryTemplate, tag_to_version, version_to_tag};
 pub use organisation::Organisation;
 pub use package_id::{PackageId, parse_packed_name};
 pub use package_pattern::PackagePattern;
 pub use path_pattern::{DirPattern, PathPattern};
 pub use platform::Platform;
-pub use provider::{
-    ProviderAddr, ProviderAddrError, ProviderPattern, ProviderPatternError, ProviderSource,
-};
+pub use provider::{ProviderAddr, ProviderAddrError, ProviderPattern, ProviderSource};
 pub use release::{GitRelease, Release, SourceAddr, release_tags};
 pub use repository_name::{CanonicalName, RepositoryName};
 pub use request::{

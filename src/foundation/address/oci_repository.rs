@@ -10,7 +10,7 @@ use std::str::FromStr;
 use url::Url;
 
 use crate::address::provider::ProviderAddr;
-use crate::diagnostic::{Classification, Classify, ErrorKind};
+use crate::diagnostic::ParseError;
 use crate::macros::display_field;
 use crate::secret::redact_url;
 
@@ -24,38 +24,13 @@ pub struct OciRepository {
     name: String,
 }
 
-/// An invalid repository, tag or template. URLs in it are redacted.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum OciNameError {
-    #[error("`{0}` is not a repository; expected `REGISTRY/NAME`")]
-    NotARepository(String),
-    #[error(
-        "an OCI registry cannot have a repository `{0}`; its name may contain only lower-case letters, digits, and single separators between them"
-    )]
-    InvalidName(String),
-    #[error("an OCI registry cannot have a tag `{0}`")]
-    InvalidTag(String),
-    #[error(
-        "`{0}` is not a template; expected `${{hostname}}`, `${{namespace}}` and `${{type}}` in it"
-    )]
-    InvalidTemplate(String),
-    #[error("two providers could have the same repository with `{0}`")]
-    AmbiguousTemplate(String),
-}
-
-impl Classify for OciNameError {
-    fn classify(&self) -> Classification {
-        match self {
-            Self::NotARepository(_) | Self::InvalidTemplate(_) => ErrorKind::Usage.into(),
-            Self::AmbiguousTemplate(_) => {
-                ErrorKind::Usage.hint("put a slash or a dot between the names")
-            }
-            Self::InvalidName(_) | Self::InvalidTag(_) => ErrorKind::Local.into(),
-        }
-    }
-}
-
 impl OciRepository {
+    /// The error for a `text` that does not name a repository. URLs in it are redacted.
+    pub fn parse_error(text: &str) -> ParseError {
+        let text = redact_url(text);
+        ParseError::new(format!("`{text}` is not a repository; expected `REGISTRY/NAME`"))
+    }
+
     /// `HOST` or `HOST:PORT`.
     pub fn registry(&self) -> &str {
         &self.registry
@@ -67,9 +42,12 @@ impl OciRepository {
     }
 
     /// Another repository of the same registry.
-    pub fn with_name(&self, name: &str) -> Result<Self, OciNameError> {
+    pub fn with_name(&self, name: &str) -> Result<Self, ParseError> {
         if name.len() > MAX_NAME_LEN || !name.split('/').all(is_component) {
-            return Err(OciNameError::InvalidName(redact_url(name).to_string()));
+            let name = redact_url(name);
+            return Err(ParseError::local(format!(
+                "an OCI registry cannot have a repository `{name}`; its name may contain only lower-case letters, digits, and single separators between them"
+            )));
         }
 
         Ok(Self { registry: self.registry.clone(), name: name.to_owned() })
@@ -77,10 +55,10 @@ impl OciRepository {
 }
 
 impl FromStr for OciRepository {
-    type Err = OciNameError;
+    type Err = ParseError;
 
-    fn from_str(text: &str) -> Result<Self, OciNameError> {
-        let error = || OciNameError::NotARepository(redact_url(text).to_string());
+    fn from_str(text: &str) -> Result<Self, ParseError> {
+        let error = || Self::parse_error(text);
         let (registry, name) = text.split_once('/').ok_or_else(error)?;
 
         let url = Url::parse(&format!("https://{registry}/")).ok();
@@ -117,7 +95,7 @@ fn is_component(text: &str) -> bool {
 /// The tag of a version, with `_` instead of `+`.
 ///
 /// Fails if the result is not a valid tag.
-pub fn version_to_tag(version: &str) -> Result<String, OciNameError> {
+pub fn version_to_tag(version: &str) -> Result<String, ParseError> {
     let tag = version.replace('+', "_");
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
     let is_tag = !tag.is_empty() && tag.len() <= MAX_TAG_LEN && tag.chars().all(is_allowed);
@@ -125,7 +103,7 @@ pub fn version_to_tag(version: &str) -> Result<String, OciNameError> {
     if is_tag && !tag.starts_with(['.', '-']) {
         Ok(tag)
     } else {
-        Err(OciNameError::InvalidTag(tag))
+        Err(ParseError::local(format!("an OCI registry cannot have a tag `{tag}`")))
     }
 }
 
@@ -144,8 +122,14 @@ const PLACEHOLDERS: [&str; 3] = ["hostname", "namespace", "type"];
 
 impl RepositoryTemplate {
     /// Parses a template. It must contain all three placeholders, unless `is_partial` is set.
-    pub fn parse(text: &str, is_partial: bool) -> Result<Self, OciNameError> {
-        let error = || OciNameError::InvalidTemplate(redact_url(text).to_string());
+    pub fn parse(text: &str, is_partial: bool) -> Result<Self, ParseError> {
+        let error = || {
+            let expected = "`${hostname}`, `${namespace}` and `${type}` in it";
+            ParseError::new(format!(
+                "`{}` is not a template; expected {expected}",
+                redact_url(text)
+            ))
+        };
 
         let mut count = [0; PLACEHOLDERS.len()];
         for part in text.split("${").skip(1) {
@@ -177,7 +161,7 @@ impl RepositoryTemplate {
     /// Fills in the placeholders.
     ///
     /// Fails if the result is not a valid repository.
-    pub fn repository(&self, addr: &ProviderAddr) -> Result<OciRepository, OciNameError> {
+    pub fn repository(&self, addr: &ProviderAddr) -> Result<OciRepository, ParseError> {
         let values = [addr.hostname().for_comparison(), addr.namespace(), addr.ty()];
 
         let mut parts = self.0.split("${");

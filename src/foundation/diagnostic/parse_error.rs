@@ -13,16 +13,18 @@ pub struct ParseError {
 
 impl ParseError {
     /// An error of the kind `Usage`, for a value that users type.
-    pub(crate) fn new(message: impl Into<String>) -> Self {
+    pub fn new(message: impl Into<String>) -> Self {
         Self { kind: ErrorKind::Usage, message: message.into(), hint: None }
     }
 
     /// An error of the kind `Local`, for a value that programs write.
-    pub(crate) fn local(message: String) -> Self {
+    pub fn local(message: String) -> Self {
         Self { kind: ErrorKind::Local, message, hint: None }
     }
 
-    pub(crate) fn hint(self, hint: impl Into<String>) -> Self {
+    /// Sets the hint, which says how to correct the value.
+    #[must_use]
+    pub fn hint(self, hint: impl Into<String>) -> Self {
         self.with_hint(Some(hint.into()))
     }
 

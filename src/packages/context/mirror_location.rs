@@ -6,8 +6,7 @@ use std::path::{Path, PathBuf};
 use provender_foundation::hash::Sha256Digest;
 use url::Url;
 
-use provender_foundation::address::OciNameError;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ParseError, UserDisplay};
 use provender_foundation::secret::{RedactedUrl, excerpt, register_address, register_path_tokens};
 use provender_protocols::bucket::{BucketLocation, BucketLocationError};
 use provender_protocols::http::is_https_or_loopback;
@@ -88,7 +87,7 @@ pub fn missing_mirror(dir: &Path) -> Diagnostic {
 }
 
 fn parse_oci_url(text: &str) -> Result<OciMirrorLocation, Diagnostic> {
-    text.parse().map_err(|error: OciNameError| {
+    text.parse().map_err(|error: ParseError| {
         let hint =
             "use a URL such as `oci://REGISTRY/PREFIX`, and write templates in single quotes";
         ErrorKind::Usage.error(error.to_string()).hint(hint)

@@ -3,8 +3,8 @@
 use std::fmt;
 use std::str::FromStr;
 
-use provender_foundation::address::{OciNameError, OciRepository, RepositoryTemplate};
-use provender_foundation::secret::redact_url;
+use provender_foundation::address::{OciRepository, RepositoryTemplate};
+use provender_foundation::diagnostic::ParseError;
 
 const SCHEME: &str = "oci://";
 /// The last part of the name of the repository with all catalogs.
@@ -40,17 +40,17 @@ impl OciMirrorLocation {
     /// The repository `PREFIX/NAME`.
     ///
     /// Fails if registries do not allow that name.
-    pub fn repository(&self, name: &str) -> Result<OciRepository, OciNameError> {
+    pub fn repository(&self, name: &str) -> Result<OciRepository, ParseError> {
         let prefix = self.catalogs.name().strip_suffix(CATALOGS).unwrap_or_default();
         self.catalogs.with_name(&format!("{prefix}{name}"))
     }
 }
 
 impl FromStr for OciMirrorLocation {
-    type Err = OciNameError;
+    type Err = ParseError;
 
-    fn from_str(text: &str) -> Result<Self, OciNameError> {
-        let invalid = || OciNameError::NotARepository(redact_url(text).to_string());
+    fn from_str(text: &str) -> Result<Self, ParseError> {
+        let invalid = || OciRepository::parse_error(text);
         let text = text.strip_suffix('/').unwrap_or(text);
         let location = text.strip_prefix(SCHEME).ok_or_else(invalid)?;
 
@@ -64,7 +64,8 @@ impl FromStr for OciMirrorLocation {
         let catalogs = format!("{prefix}/{CATALOGS}").parse()?;
         let template = RepositoryTemplate::parse(&template, false)?;
         if !template.is_unambiguous() {
-            return Err(OciNameError::AmbiguousTemplate(text.to_owned()));
+            let message = format!("two providers could have the same repository with `{text}`");
+            return Err(ParseError::new(message).hint("put a slash or a dot between the names"));
         }
 
         Ok(Self { text: text.to_owned(), catalogs, template })

@@ -173,7 +173,7 @@ impl Reader<'_> {
             .non_empty_string("repository_template")?
             .ok_or(InstallationProblem::NoTemplate)?;
         let has_include = !self.read_patterns(arguments, "include")?.is_empty();
-        Ok(RepositoryTemplate::parse(text, has_include)?)
+        RepositoryTemplate::parse(text, has_include).map_err(InstallationProblem::Template)
     }
 
     fn read_patterns(

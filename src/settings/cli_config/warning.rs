@@ -2,8 +2,8 @@
 
 use std::path::PathBuf;
 
-use provender_foundation::address::{OciNameError, ProviderAddrError, ProviderPatternError, Tool};
-use provender_foundation::diagnostic::{Position, UserDisplay};
+use provender_foundation::address::{ProviderAddrError, Tool};
+use provender_foundation::diagnostic::{ParseError, Position, UserDisplay};
 
 use crate::cli_config::decode::IgnoredSetting;
 use crate::cli_config::setting::SettingLocation;
@@ -107,7 +107,7 @@ pub enum InstallationProblem {
     #[error("only `tofu` and `provender` use `oci_mirror`; `terraform` reports it as an error")]
     TofuOnly,
     #[error("{0}; this `oci_mirror` is ignored")]
-    Template(#[from] OciNameError),
+    Template(#[source] ParseError),
     #[error("`{url}` is not an absolute https URL; this `network_mirror` is ignored")]
     NotHttps {
         /// The URL, with secrets masked.
@@ -117,7 +117,7 @@ pub enum InstallationProblem {
     #[error(transparent)]
     Type(#[from] IgnoredSetting),
     #[error("{problem}; this `{method}` is ignored")]
-    Pattern { method: String, problem: ProviderPatternError },
+    Pattern { method: String, problem: ParseError },
     #[error("`dev_overrides` must come before all installation methods; it is ignored")]
     OverridesNotFirst,
     #[error("`{path}` uses the environment variable `{variable}`, which is not set; it is ignored")]

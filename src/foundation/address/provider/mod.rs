@@ -9,7 +9,7 @@ use crate::address::tool::Tool;
 use crate::diagnostic::{Classification, Classify, ErrorKind};
 
 pub use addr::{ProviderAddr, ProviderSource};
-pub use pattern::{ProviderPattern, ProviderPatternError};
+pub use pattern::ProviderPattern;
 pub(crate) use pattern::{WILDCARD, join_parts, parse_part};
 
 /// Normalises the type in the address `text`.

@@ -90,14 +90,11 @@ impl fmt::Display for ProviderPattern {
     }
 }
 
-/// Why a text is not a provider pattern.
-pub type ProviderPatternError = ParseError;
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn pattern(text: &str) -> Result<ProviderPattern, ProviderPatternError> {
+    fn pattern(text: &str) -> Result<ProviderPattern, ParseError> {
         ProviderPattern::parse(text, Tool::Terraform)
     }
 

@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use provender_foundation::address::{OciNameError, OciRepository, version_to_tag};
+use provender_foundation::address::{OciRepository, version_to_tag};
+use provender_foundation::diagnostic::ParseError;
 use provender_foundation::hash::Sha256Digest;
 use provender_protocols::oci::{ArtifactType, Descriptor, OciManifest, OciMirrorLocation};
 
@@ -128,7 +129,7 @@ fn version_manifest(files: &[PackageFile], tag: &str) -> Option<OciManifest> {
 pub(super) fn package_repository(
     location: &OciMirrorLocation,
     id: &CatalogId,
-) -> Result<OciRepository, OciNameError> {
+) -> Result<OciRepository, ParseError> {
     if !location.is_flat() {
         return nested_repository(location, id);
     }
@@ -149,7 +150,7 @@ pub(super) fn package_repository(
 pub(super) fn nested_repository(
     location: &OciMirrorLocation,
     id: &CatalogId,
-) -> Result<OciRepository, OciNameError> {
+) -> Result<OciRepository, ParseError> {
     let named = match id {
         CatalogId::Provider(addr) => location.template().repository(addr),
         CatalogId::Module(_) | CatalogId::Repository(_) | CatalogId::Archive(_) => {

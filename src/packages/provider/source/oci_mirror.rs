@@ -8,10 +8,10 @@ use std::sync::Arc;
 use async_trait::async_trait;
 
 use provender_foundation::address::{
-    OciNameError, OciRepository, PackageId, Platform, ProviderAddr, RepositoryTemplate,
-    tag_to_version, version_to_tag,
+    OciRepository, PackageId, Platform, ProviderAddr, RepositoryTemplate, tag_to_version,
+    version_to_tag,
 };
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ParseError, Suggestion, hint};
 use provender_foundation::fs::TempFile;
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_foundation::task::SingleFlightCache;
@@ -100,7 +100,7 @@ impl OciMirrorSource {
 }
 
 /// A provider without a valid OCI name cannot be in any registry, so it counts as not found.
-fn invalid_name(error: &OciNameError) -> SourceError {
+fn invalid_name(error: &ParseError) -> SourceError {
     SourceError::NotFound(ErrorKind::NotFound.error(error.to_string()))
 }
 
