@@ -4,6 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use provender_foundation::address::{Hostname, ModuleAddr, ProviderAddr, Tool};
+use provender_foundation::diagnostic::ParseError;
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::version::{ModuleVersion, Version};
 
@@ -21,11 +22,6 @@ pub enum CatalogId {
     /// Any other module source, by the digest of its normalized URL.
     Archive(Sha256Digest),
 }
-
-/// A text that does not name a catalog.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("`{0}` is not the name of a catalog")]
-pub struct CatalogIdError(String);
 
 /// The key of an entry in its catalog.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -92,10 +88,10 @@ impl fmt::Display for CatalogId {
 }
 
 impl FromStr for CatalogId {
-    type Err = CatalogIdError;
+    type Err = ParseError;
 
     /// Accepts only what `Display` prints.
-    fn from_str(text: &str) -> Result<Self, CatalogIdError> {
+    fn from_str(text: &str) -> Result<Self, ParseError> {
         let address = |rest: &str| {
             let (host, path) = rest.split_once('/')?;
             let (name, port) = host.split_at(host.find(':').unwrap_or(host.len()));
@@ -113,7 +109,7 @@ impl FromStr for CatalogId {
         });
 
         id.filter(|id| id.to_string() == text && *id != Self::RULES)
-            .ok_or_else(|| CatalogIdError(text.chars().take(200).collect()))
+            .ok_or_else(|| ParseError::local(format!("`{text:.200}` is not the name of a catalog")))
     }
 }
 
