@@ -8,7 +8,7 @@ use url::Url;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ParseError, UserDisplay};
 use provender_foundation::secret::{RedactedUrl, excerpt, register_address, register_path_tokens};
-use provender_protocols::bucket::{BucketLocation, BucketLocationError};
+use provender_protocols::bucket::{BucketKind, BucketLocation};
 use provender_protocols::http::is_https_or_loopback;
 use provender_protocols::oci::OciMirrorLocation;
 
@@ -50,15 +50,10 @@ impl MirrorLocation {
                 .hint("write the full path; for a directory named `~`, write `./~`")),
             None => Ok(Self::Dir(base.join(text))),
             Some(("oci", _)) => Ok(Self::Oci(Box::new(parse_oci_url(text)?))),
-            Some(_) => match text.parse::<BucketLocation>() {
-                Ok(bucket) => Ok(Self::Bucket(bucket)),
-                Err(BucketLocationError::UnsupportedScheme(_)) => {
-                    parse_http_url(text).map(Self::Http)
-                }
-                Err(error) => Err(ErrorKind::Usage
-                    .error(error.to_string())
-                    .hint("use a URL such as `s3://BUCKET/PREFIX`")),
-            },
+            Some((scheme, _)) if BucketKind::from_scheme(scheme).is_some() => {
+                Ok(Self::Bucket(text.parse()?))
+            }
+            Some(_) => parse_http_url(text).map(Self::Http),
         }
     }
 

@@ -13,7 +13,7 @@ use object_store::gcp::GoogleCloudStorageBuilder;
 use object_store::path::Path as Key;
 use object_store::{BackoffConfig, ObjectStore, RetryConfig};
 
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ParseError};
 use provender_settings::{Environment, environment};
 
 use crate::bucket::aws_container::ContainerSettings;
@@ -40,19 +40,6 @@ pub enum BucketKind {
     S3,
     Google,
     Azure,
-}
-
-/// Why a text is not a [`BucketLocation`]. Each variant holds the whole text.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum BucketLocationError {
-    /// The scheme is not `s3`, `gs` or `az`. The text may still be another kind of location, such
-    /// as an https URL.
-    #[error("`{0}` is not the URL of a bucket")]
-    UnsupportedScheme(String),
-    #[error("`{0}` has no bucket name of letters, digits, `.`, `_` and `-`")]
-    InvalidBucketName(String),
-    #[error("`{0}` has a path that is not valid in a bucket")]
-    InvalidPath(String),
 }
 
 /// The endpoint, region and credentials for a bucket.
@@ -212,7 +199,10 @@ impl BucketSettings {
 }
 
 impl BucketKind {
-    const ALL: [Self; 3] = [Self::S3, Self::Google, Self::Azure];
+    /// The kind of store that the scheme of a URL selects; `None` unless it is `s3`, `gs` or `az`.
+    pub fn from_scheme(scheme: &str) -> Option<Self> {
+        [Self::S3, Self::Google, Self::Azure].into_iter().find(|kind| kind.scheme() == scheme)
+    }
 
     fn scheme(self) -> &'static str {
         match self {
@@ -237,13 +227,17 @@ impl BucketKind {
 }
 
 impl FromStr for BucketLocation {
-    type Err = BucketLocationError;
+    type Err = ParseError;
 
-    fn from_str(text: &str) -> Result<Self, BucketLocationError> {
-        let unsupported = || BucketLocationError::UnsupportedScheme(text.to_owned());
-        let (scheme, rest) = text.split_once("://").ok_or_else(unsupported)?;
-        let kind = BucketKind::ALL.into_iter().find(|kind| kind.scheme() == scheme);
-        let kind = kind.ok_or_else(unsupported)?;
+    fn from_str(text: &str) -> Result<Self, ParseError> {
+        let invalid = |problem: &str| {
+            ParseError::new(format!("`{text}` {problem}"))
+                .hint("use a URL such as `s3://BUCKET/PREFIX`")
+        };
+
+        let (scheme, rest) = text.split_once("://").unwrap_or_default();
+        let kind =
+            BucketKind::from_scheme(scheme).ok_or_else(|| invalid("is not the URL of a bucket"))?;
 
         let (bucket, prefix) = rest.split_once('/').unwrap_or((rest, ""));
         // Azure's own containers, such as `$web` for a website, start with a dollar sign.
@@ -252,10 +246,10 @@ impl FromStr for BucketLocation {
             BucketKind::S3 | BucketKind::Google => bucket,
         };
         if !is_bucket_name(name) {
-            return Err(BucketLocationError::InvalidBucketName(text.to_owned()));
+            return Err(invalid("has no bucket name of letters, digits, `.`, `_` and `-`"));
         }
         let prefix =
-            Key::parse(prefix).map_err(|_| BucketLocationError::InvalidPath(text.to_owned()))?;
+            Key::parse(prefix).map_err(|_| invalid("has a path that is not valid in a bucket"))?;
 
         Ok(Self { kind, bucket: bucket.to_owned(), prefix })
     }

@@ -39,7 +39,7 @@ pub use error::{
     transfer_error,
 };
 pub use google_login::has_google_credentials;
-pub use location::{BucketKind, BucketLocation, BucketLocationError, BucketSettings};
+pub use location::{BucketKind, BucketLocation, BucketSettings};
 pub use object_address::{InlineCredentials, ObjectAddress};
 pub use object_reader::{ListedObject, ObjectReader};
 pub use transfer::{TransferError, Uploader, download};

@@ -6,7 +6,7 @@ use sha2::{Digest, Sha256};
 use url::Url;
 use url::form_urlencoded::Serializer;
 
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ParseError};
 use provender_foundation::secret::Secret;
 
 /// The path of the callback. Identity providers have registered exactly this path.
@@ -68,11 +68,6 @@ impl AuthorizationRequest<'_> {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PkceVerifier(Secret);
 
-/// A text that is not 43 to 128 unreserved characters (RFC 7636, section 4.1).
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("a code verifier must have 43 to 128 characters from letters, digits and `-._~`")]
-pub struct PkceVerifierError;
-
 impl PkceVerifier {
     /// A verifier from 256 random bits, as recommended in section 7.1.
     pub fn from_random(bytes: [u8; 32]) -> Self {
@@ -83,11 +78,13 @@ impl PkceVerifier {
     ///
     /// Fails if the text is not 43 to 128 characters, each an ASCII letter, a digit or one of
     /// `-._~`.
-    pub fn parse(text: &str) -> Result<Self, PkceVerifierError> {
+    pub fn parse(text: &str) -> Result<Self, ParseError> {
         let is_unreserved =
             |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'.' | b'_' | b'~');
         if !(43..=128).contains(&text.len()) || !text.bytes().all(is_unreserved) {
-            return Err(PkceVerifierError);
+            let message =
+                "a code verifier must have 43 to 128 characters from letters, digits and `-._~`";
+            return Err(ParseError::new(message));
         }
 
         Ok(Self(Secret::new(text)))
