@@ -46,6 +46,7 @@ static HTTP_STATUS: LazyLock<Regex> = LazyLock::new(|| {
 
 /// Why a repository cannot be fetched, read or checked out.
 #[derive(Debug, thiserror::Error)]
+#[error(transparent)]
 pub enum GitError {
     #[error("the package must be downloaded, but `--offline` forbids that")]
     Offline,
@@ -61,11 +62,8 @@ pub enum GitError {
         location: Option<Secret>,
     },
     /// The path of a submodule is unsafe, or its directory already has files.
-    #[error(transparent)]
     SubmoduleOutside(Diagnostic),
-    #[error(transparent)]
     Disk(#[from] DiskError),
-    #[error(transparent)]
     Other(#[from] Diagnostic),
 }
 

@@ -27,11 +27,10 @@ const MUTABLE_TAGS_HINT: &str = "a mirror needs mutable tags; turn off tag immut
 
 /// Why a request to an OCI registry failed.
 #[derive(Debug, thiserror::Error)]
+#[error(transparent)]
 pub enum OciError {
-    #[error(transparent)]
     Http(#[from] HttpError),
     /// The registry requires a login, or does not accept the one that was sent.
-    #[error(transparent)]
     Unauthorized(Diagnostic),
     /// The registry responded with an unexpected status.
     #[error("the registry refuses {action}: {reason}")]
@@ -45,7 +44,6 @@ pub enum OciError {
         status: u16,
         details: Box<ResponseDetails>,
     },
-    #[error(transparent)]
     Other(#[from] Diagnostic),
 }
 

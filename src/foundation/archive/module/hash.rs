@@ -37,15 +37,13 @@ use crate::hcl::MAX_CONFIG_BYTES;
 
 /// Why a module package cannot be hashed.
 #[derive(Debug, thiserror::Error)]
+#[error(transparent)]
 pub enum ModuleHashError {
     /// The files exceed the limits or cannot be listed.
-    #[error(transparent)]
     Listing(#[from] ModuleFilesError),
     /// A file is unreadable, is not a regular file, or has a name that cannot be hashed.
-    #[error(transparent)]
     File(#[from] DirectoryHashError),
     /// The links cannot be resolved within the limits.
-    #[error(transparent)]
     Links(#[from] Diagnostic),
 }
 

@@ -34,12 +34,11 @@ pub use paged::{ListingEntry, ListingPage, ListingRequest, PageMeta};
 
 /// Why a registry's providers or modules cannot be listed completely.
 #[derive(Debug, Clone, thiserror::Error)]
+#[error(transparent)]
 pub enum ListingError {
     /// The host has no registry of this kind, and therefore no such packages.
-    #[error(transparent)]
     NotOffered(Diagnostic),
     /// The host may have such packages, but it has no listing, or the listing failed.
-    #[error(transparent)]
     Failed(#[from] Diagnostic),
 }
 

@@ -18,24 +18,19 @@ pub use response::{
 
 /// Why a provider registry or network mirror gave no usable response.
 #[derive(Debug, thiserror::Error)]
+#[error(transparent)]
 pub enum ProviderRegistryError {
     /// The server does not have the provider or the version.
-    #[error(transparent)]
     NotFound(Diagnostic),
     /// The server has the version only for other platforms.
-    #[error(transparent)]
     NoPlatform(Diagnostic),
     /// A network mirror has the provider, but not the version.
-    #[error(transparent)]
     NoVersionDocument(Diagnostic),
     /// Neither `terraform` nor `tofu` supports the plugin protocol of the package.
-    #[error(transparent)]
     Unsupported(Diagnostic),
     /// A URL in the response was refused, perhaps because it has expired.
-    #[error(transparent)]
     UrlRefused(Diagnostic),
     /// The request failed, or the response is invalid.
-    #[error(transparent)]
     Other(#[from] Diagnostic),
 }
 
