@@ -214,14 +214,10 @@ impl MirroredModuleTree {
         let limit = if module.required_by.is_some() { module.limit } else { VersionLimit::Default };
 
         let requirement = |(addr, constraints)| ProviderRequirement {
-            addr,
-            constraints,
             choice: limit.choice(),
-            previous: None,
-            locked: Vec::new(),
             by: Some(format!("{} {}", module.request.addr, self.version)),
-            host_by: SpecifiedBy::ThirdParty,
             kind: kind.clone(),
+            ..ProviderRequirement::new(addr, constraints, SpecifiedBy::ThirdParty)
         };
         required.into_iter().map(requirement).collect()
     }

@@ -298,13 +298,9 @@ impl VersionSelector<'_> {
 
         ProviderRequirement {
             kind,
-            addr: request.addr,
-            constraints: request.constraints,
             choice: self.limit.choice(),
-            previous: None,
-            locked: Vec::new(),
             by: self.file.map(str::to_owned),
-            host_by: SpecifiedBy::User,
+            ..ProviderRequirement::new(request.addr, request.constraints, SpecifiedBy::User)
         }
     }
 }

@@ -13,9 +13,7 @@ use provender_foundation::diagnostic::{
 use provender_foundation::fs::to_slash_string;
 use provender_foundation::version::{Prereleases, Version, VersionConstraints};
 use provender_packages::context::RunContext;
-use provender_packages::provider::{
-    ProviderRequirement, RequirementKind, VersionChoice, VersionLimit,
-};
+use provender_packages::provider::{ProviderRequirement, VersionChoice, VersionLimit};
 use provender_packages::report::{Summary, pluralize};
 use provender_project::{
     LockFileLocation, LockedVersion, NamedRoot, ParsedLockFile, RequiredPackages, ResolvedCall,
@@ -143,14 +141,11 @@ impl<'g> MirrorRequirements<'g> {
             }
 
             self.providers.push(ProviderRequirement {
-                addr,
-                constraints: VersionConstraints::default(),
                 choice: VersionChoice::Exactly(lock.version.clone()),
                 previous: Some(lock.version.clone()),
                 locked: hashes,
                 by: Some(by.clone()),
-                host_by: SpecifiedBy::User,
-                kind: RequirementKind::Required,
+                ..ProviderRequirement::new(addr, VersionConstraints::default(), SpecifiedBy::User)
             });
         }
 

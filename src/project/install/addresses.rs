@@ -15,8 +15,7 @@ use provender_packages::gate::Purpose;
 use provender_packages::module::{InstallModuleRequest, install_module};
 use provender_packages::provider::{
     CachedProviderFetcher, LockedHashes, PackageError, PackageMeta, PackageSource, PlatformChoice,
-    PreparedWork, ProviderRequirement, ProvidersDir, RequirementKind, VersionChoice, WorkerSlot,
-    resolve, run_largest_first,
+    PreparedWork, ProviderRequirement, ProvidersDir, WorkerSlot, resolve, run_largest_first,
 };
 use provender_packages::report::{Action, PackageOutcome, Summary, package_span};
 use provender_protocols::http::SpecifiedBy;
@@ -114,15 +113,12 @@ async fn install_providers(
     let source = &*clients.source;
     let jobs = context.settings.jobs;
 
-    let requirement = |request: &ProviderRequest| ProviderRequirement {
-        addr: request.addr.clone(),
-        constraints: request.constraints.clone(),
-        choice: VersionChoice::Newest,
-        previous: None,
-        locked: Vec::new(),
-        by: None,
-        host_by: SpecifiedBy::User,
-        kind: RequirementKind::Required,
+    let requirement = |request: &ProviderRequest| {
+        ProviderRequirement::new(
+            request.addr.clone(),
+            request.constraints.clone(),
+            SpecifiedBy::User,
+        )
     };
     let requirements: Vec<ProviderRequirement> = requests.iter().map(requirement).collect();
     let prereleases = Prereleases::ExactOnly;

@@ -24,6 +24,20 @@ pub struct ProviderRequirement {
 }
 
 impl ProviderRequirement {
+    /// Requires the newest version that meets `constraints`, without a lock file.
+    pub fn new(addr: ProviderAddr, constraints: VersionConstraints, host_by: SpecifiedBy) -> Self {
+        Self {
+            addr,
+            constraints,
+            choice: VersionChoice::Newest,
+            previous: None,
+            locked: Vec::new(),
+            by: None,
+            host_by,
+            kind: RequirementKind::Required,
+        }
+    }
+
     /// Whether this is a mirrored module's own provider requirement, for which only the newest
     /// match is selected.
     pub(crate) fn is_module_dependency(&self) -> bool {

@@ -15,9 +15,7 @@ use provender_configuration::lockfile::ProviderLock;
 use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::{Prereleases, Version, VersionConstraints};
-use provender_packages::provider::{
-    ProviderRequirement, RequirementKind, VersionChoice, VersionLimit,
-};
+use provender_packages::provider::{ProviderRequirement, VersionChoice, VersionLimit};
 use provender_protocols::http::SpecifiedBy;
 
 use crate::resolve::resolved::{CallPackage, ResolvedCall};
@@ -146,14 +144,11 @@ impl RequiredProviderVersions {
         by: &str,
     ) -> ProviderRequirement {
         ProviderRequirement {
-            addr: self.addr.clone(),
-            constraints,
             choice,
             previous: self.previous.as_ref().map(LockedVersion::version).cloned(),
             locked: self.entry().map(|lock| lock.hashes.clone()).unwrap_or_default(),
             by: Some(by.to_owned()),
-            host_by: self.host_by,
-            kind: RequirementKind::Required,
+            ..ProviderRequirement::new(self.addr.clone(), constraints, self.host_by)
         }
     }
 }
