@@ -15,7 +15,7 @@ use provender_packages::provider::verify::{
 };
 use provender_packages::provider::{
     ExpectedChecksums, PackageLocation, PackageMeta, PackageSource, ReleaseChecksums, SourceError,
-    SourceTrust, UnpackMode, VerifiedDownload, WorkerSlot, claim_download_file, today,
+    UnpackMode, VerifiedDownload, WorkerSlot, claim_download_file, today,
 };
 use provender_packages::report::{Action, PackageOutcome, PackageStage, WriteMode};
 use provender_protocols::signature::{GpgEnforcement, Verdict};
@@ -219,14 +219,8 @@ impl ProviderMirrorRun<'_> {
             return Ok(None);
         };
 
-        let meta = PackageMeta {
-            id: job.id.clone(),
-            location: PackageLocation::Archive(fetched.path.clone()),
-            protocols: Vec::new(),
-            size: None,
-            checksums: ExpectedChecksums::Nothing,
-            trust: SourceTrust::Trusted,
-        };
+        let location = PackageLocation::Archive(fetched.path.clone());
+        let meta = PackageMeta::without_checksums(job.id.clone(), location);
         self.inspect(job, &meta, authenticate(fetched, meta.expectation())?).await.map(Some)
     }
 

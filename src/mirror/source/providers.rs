@@ -411,14 +411,9 @@ impl PackageSource for ListedArchives {
         };
 
         let mirror = self.reader.mirror().await?;
-        Ok(PackageMeta {
-            id: id.clone(),
-            size: Some(file.size),
-            location: PackageLocation::Stored(Arc::new(MirroredArchive { mirror, file })),
-            protocols: Vec::new(),
-            checksums: ExpectedChecksums::Nothing,
-            trust: SourceTrust::Trusted,
-        })
+        let size = Some(file.size);
+        let location = PackageLocation::Stored(Arc::new(MirroredArchive { mirror, file }));
+        Ok(PackageMeta { size, ..PackageMeta::without_checksums(id.clone(), location) })
     }
 
     fn accepts_cached_verdict(&self, _: &PackageId, _: &Verdict, _: &TrustSource) -> bool {

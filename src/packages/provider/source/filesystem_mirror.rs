@@ -23,9 +23,7 @@ use provender_protocols::signature::Verdict;
 
 use crate::provider::attribute_to_mirror;
 use crate::provider::source::error::SourceError;
-use crate::provider::source::package_meta::{
-    ExpectedChecksums, PackageLocation, PackageMeta, SourceTrust,
-};
+use crate::provider::source::package_meta::{PackageLocation, PackageMeta};
 use crate::provider::source::package_source::PackageSource;
 use crate::provider::tree_entry::{TreeEntry, dir_entries};
 use crate::provider::verify::TrustSource;
@@ -140,14 +138,7 @@ impl PackageSource for FilesystemMirrorSource {
             }
         };
 
-        Ok(PackageMeta {
-            id: id.clone(),
-            size: None,
-            location,
-            protocols: Vec::new(),
-            checksums: ExpectedChecksums::Nothing,
-            trust: SourceTrust::Trusted,
-        })
+        Ok(PackageMeta::without_checksums(id.clone(), location))
     }
 
     /// A filesystem mirror publishes no checksums, so any cached verdict is at least as good.

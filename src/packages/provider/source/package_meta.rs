@@ -151,6 +151,18 @@ pub enum HashTrust {
 }
 
 impl PackageMeta {
+    /// A package of which a trusted source reports nothing but its location.
+    pub fn without_checksums(id: PackageId, location: PackageLocation) -> Self {
+        Self {
+            id,
+            location,
+            protocols: Vec::new(),
+            size: None,
+            checksums: ExpectedChecksums::Nothing,
+            trust: SourceTrust::Trusted,
+        }
+    }
+
     /// The digest that the source announces, if any.
     pub fn announced_digest(&self) -> Option<Sha256Digest> {
         match &self.checksums {
