@@ -164,14 +164,8 @@ impl MirrorRead for HttpBackend {
 
     async fn fetch(&self, file: &PackageFile) -> Result<LocalCopy, Diagnostic> {
         let request = DownloadRequest {
-            url: self.url(&file.path),
-            renewal: None,
-            digest: None,
-            expected_size: None,
             bearer: self.token().await,
-            max_size: file.size.min(MAX_PACKAGE_LEN),
-            max_redirects: MAX_REDIRECTS,
-            retry: self.retry,
+            ..DownloadRequest::new(self.url(&file.path), file.size.min(MAX_PACKAGE_LEN), self.retry)
         };
 
         let download = self.scratch.new_download()?;

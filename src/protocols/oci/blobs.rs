@@ -23,8 +23,6 @@ const MAX_BLOB_SIZE: u64 = 8 << 30;
 /// The number of retries for one blob.
 const MAX_FAILURES: u32 = 5;
 
-const MAX_REDIRECTS: usize = 10;
-
 impl OciClient {
     /// Downloads a blob of at most `size` bytes into memory, and verifies its digest.
     ///
@@ -68,14 +66,10 @@ impl OciClient {
         let result = loop {
             let (url, bearer) = auth.apply(url.clone());
             let request = DownloadRequest {
-                url,
-                renewal: None,
                 digest: Some(digest),
                 expected_size: Some(size),
                 bearer: bearer.cloned(),
-                max_size: size,
-                max_redirects: MAX_REDIRECTS,
-                retry: RetryPolicy::new(MAX_FAILURES),
+                ..DownloadRequest::new(url, size, RetryPolicy::new(MAX_FAILURES))
             };
             match self.http.download(&request, target, &NoProgress).await {
                 Err(HttpError::UnexpectedStatus { status: 401, details, .. })

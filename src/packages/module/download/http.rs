@@ -38,8 +38,6 @@ pub(super) const MAX_ARCHIVE_SIZE: u64 = 2 << 30;
 const MAX_PAGE_SIZE: u64 = 1 << 20;
 /// The maximum size of a checksum file.
 const MAX_CHECKSUM_FILE_SIZE: u64 = 1 << 20;
-/// The redirect limit of Go's HTTP client, which `terraform` and `tofu` use for packages.
-const MAX_REDIRECTS: usize = 10;
 
 /// Downloads module packages from http(s) URLs, or from a bucket.
 pub(super) struct HttpModuleDownloader {
@@ -195,14 +193,8 @@ impl HttpModuleDownloader {
         }
 
         let request = DownloadRequest {
-            url: url.clone(),
-            renewal: None,
-            digest: None,
-            expected_size: None,
             bearer,
-            max_size: MAX_ARCHIVE_SIZE,
-            max_redirects: MAX_REDIRECTS,
-            retry: self.retry,
+            ..DownloadRequest::new(url.clone(), MAX_ARCHIVE_SIZE, self.retry)
         };
 
         let _waiting =

@@ -353,14 +353,10 @@ impl ProviderDownloader<'_> {
             streaming_unpack,
         };
         let request = DownloadRequest {
-            url: download.url.clone(),
             renewal: Some(Arc::clone(&download.renewal)),
             digest: meta.announced_digest(),
             expected_size: meta.size,
-            bearer: None,
-            max_size: MAX_PACKAGE_BYTES,
-            max_redirects: MAX_REDIRECTS,
-            retry: self.retry,
+            ..DownloadRequest::new(download.url.clone(), MAX_PACKAGE_BYTES, self.retry)
         };
 
         let http = self.http.with_specified_by(SpecifiedBy::ThirdParty);

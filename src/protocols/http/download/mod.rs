@@ -91,6 +91,23 @@ pub struct DownloadRequest {
     pub retry: RetryPolicy,
 }
 
+impl DownloadRequest {
+    /// A request for `url` with a body of at most `max_size` bytes, without a token or a known
+    /// digest. It follows up to ten redirects, like Go's client, which the tools use for packages.
+    pub fn new(url: Url, max_size: u64, retry: RetryPolicy) -> Self {
+        Self {
+            url,
+            renewal: None,
+            digest: None,
+            expected_size: None,
+            bearer: None,
+            max_size,
+            max_redirects: 10,
+            retry,
+        }
+    }
+}
+
 /// A downloaded package that has not been verified.
 #[derive(Debug, Clone)]
 pub struct DownloadedFile {
