@@ -39,6 +39,15 @@ impl DiskError {
     }
 }
 
+/// Turns "not found" into `None`, for a file that is optional, or that other processes may move or
+/// delete at any moment.
+pub fn unless_missing<T>(result: Result<T, DiskError>) -> Result<Option<T>, DiskError> {
+    match result {
+        Err(error) if error.source.kind() == io::ErrorKind::NotFound => Ok(None),
+        result => result.map(Some),
+    }
+}
+
 /// The source of a [`DiskError`] for a file in a bucket or an OCI registry.
 #[derive(Debug, thiserror::Error)]
 #[error("{message}")]

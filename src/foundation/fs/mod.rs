@@ -45,7 +45,7 @@ pub use atomic::{
     write_atomically, write_atomically_private,
 };
 pub(crate) use error::io_error_hint;
-pub use error::{DiskError, RemoteIoError};
+pub use error::{DiskError, RemoteIoError, unless_missing};
 pub(crate) use file::AlignedReader;
 pub use file::{
     ReadBuffer, copy_hashed_to, copy_into, is_stream, modified_time, open_file, read_capped,

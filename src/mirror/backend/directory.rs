@@ -2,7 +2,7 @@
 //! could let them or a client reach files outside the mirror (promises 2, 9).
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::{self, Write};
+use std::io::Write;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
@@ -13,7 +13,7 @@ use futures_util::future::join_all;
 use provender_foundation::diagnostic::{Diagnostic, UserDisplay, notice};
 use provender_foundation::fs::{
     self, ConfinedPath, DirWalk, DiskError, Durability, FileFingerprint, FileLock, ResolvedPath,
-    TempDir, TempFile, WalkLimits,
+    TempDir, TempFile, WalkLimits, unless_missing,
 };
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
@@ -355,14 +355,6 @@ fn local_file(path: &ConfinedPath) -> Result<LocalCopy, DiskError> {
 
 fn announce_wait(lock: &ConfinedPath) {
     notice!("waiting for another process to unlock `{}`", lock.user_display());
-}
-
-/// Turns "not found" into `None`, because other writers may move or delete files at any moment.
-fn unless_missing<T>(result: Result<T, DiskError>) -> Result<Option<T>, DiskError> {
-    match result {
-        Err(error) if error.source.kind() == io::ErrorKind::NotFound => Ok(None),
-        result => result.map(Some),
-    }
 }
 
 fn metadata(path: &Path) -> Result<Option<std::fs::Metadata>, DiskError> {

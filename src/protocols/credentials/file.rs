@@ -25,11 +25,7 @@ const MAX_FILE_SIZE: u64 = 4 << 20;
 
 /// Reads the credentials file at `path`. A missing file is treated as empty.
 pub(crate) fn read(path: &Path) -> Result<CredentialsFile, Diagnostic> {
-    let bytes = match fs::read_capped(path, MAX_FILE_SIZE) {
-        Ok(bytes) => bytes,
-        Err(error) if error.source.kind() == io::ErrorKind::NotFound => Vec::new(),
-        Err(error) => return Err(error.into()),
-    };
+    let bytes = fs::unless_missing(fs::read_capped(path, MAX_FILE_SIZE))?.unwrap_or_default();
 
     CredentialsFile::parse(&bytes).map_err(|cause| {
         let path = path.user_display();

@@ -8,7 +8,6 @@
 
 use std::collections::BTreeSet;
 use std::error::Error;
-use std::io;
 use std::path::{Path, PathBuf};
 
 use provender_foundation::address::Hostname;
@@ -199,11 +198,8 @@ impl KeyringHosts {
 
     /// The listed hosts. A missing file counts as empty, and invalid lines are skipped.
     pub(super) fn read(&self) -> Result<BTreeSet<Hostname>, DiskError> {
-        let bytes = match fs::read_capped(&self.path, MAX_FILE_SIZE) {
-            Ok(bytes) => bytes,
-            Err(error) if error.source.kind() == io::ErrorKind::NotFound => Vec::new(),
-            Err(error) => return Err(error),
-        };
+        let bytes =
+            fs::unless_missing(fs::read_capped(&self.path, MAX_FILE_SIZE))?.unwrap_or_default();
 
         let text = String::from_utf8_lossy(&bytes);
         let hosts = text.lines().map(Hostname::lenient_display);

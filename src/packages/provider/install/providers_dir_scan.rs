@@ -5,13 +5,12 @@
 //! e.g. `1.0` and `1.0.0`, or `LOCALHOST` and `localhost`; each of them is listed.
 
 use std::collections::BTreeSet;
-use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use provender_foundation::address::{
     Hostname, PackageId, Platform, ProviderAddr, parse_packed_name,
 };
-use provender_foundation::fs::{ConfinedPath, DiskError};
+use provender_foundation::fs::{ConfinedPath, DiskError, unless_missing};
 use provender_foundation::version::Version;
 
 use crate::provider::tree_entry::{TreeEntry, dir_entries};
@@ -111,8 +110,5 @@ fn children(root: &ConfinedPath, dir: &TreeEntry) -> Result<Vec<TreeEntry>, Disk
         return Ok(Vec::new());
     }
 
-    match dir_entries(root, &dir.path) {
-        Err(error) if error.source.kind() == ErrorKind::NotFound => Ok(Vec::new()),
-        entries => entries,
-    }
+    Ok(unless_missing(dir_entries(root, &dir.path))?.unwrap_or_default())
 }
