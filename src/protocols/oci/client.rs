@@ -149,6 +149,107 @@ impl OciClient {
 
         Ok(response)
     }
+
+    /// The user's first `count` logins for `repository`. Empty if the access rules deny them, since
+    /// a third party could otherwise get a private package mirrored (promise 6).
+    async fn find_logins(
+        &self,
+        repository: &OciRepository,
+        count: usize,
+    ) -> Result<Vec<OciLogin>, OciError> {
+        if self.http.denies_credentials(&repository_url(repository, "")) {
+            return Ok(Vec::new());
+        }
+        Ok(self.credentials.find(repository.registry(), repository.name(), count).boxed().await?)
+    }
+
+    /// The error for a registry that rejects all `logins`, or requires a missing one.
+    fn unauthorized_error(
+        &self,
+        repository: &OciRepository,
+        refusal: &ResponseDetails,
+        logins: &[OciLogin],
+    ) -> OciError {
+        let registry = repository.registry();
+        let error = |problem| ErrorKind::Authentication.error(format!("`{registry}` {problem}"));
+        let log_in = self.credentials.login_hint(registry, repository.name());
+
+        OciError::Unauthorized(if self.http.denies_credentials(&repository_url(repository, "")) {
+            error("requires a login, which is sent only to registries that you specified")
+                .hint(allow_host_hint(registry_host(repository)))
+        } else if refusal.challenges.are_unsupported() {
+            error("accepts neither passwords nor tokens").hint(refusal.unsupported_login_hint())
+        } else if logins.is_empty() {
+            error("requires a login").hint(log_in)
+        } else {
+            let sources: Vec<_> = logins.iter().map(|login| login.source.as_str()).collect();
+            let sources = sources.join(" and ");
+            error("does not accept the login")
+                .hint(format!("the login from {sources} may have expired or lack access; {log_in}"))
+        })
+    }
+
+    /// A token from the server that the registry names; `None` if the server refuses.
+    async fn fetch_token(
+        &self,
+        repository: &OciRepository,
+        challenge: &Challenge,
+        scope: &str,
+        credential: Option<OciCredential>,
+    ) -> Result<Option<Secret>, OciError> {
+        let realm = challenge.parameter("realm").unwrap_or_default();
+        let Some(mut url) = Url::parse(realm).ok().filter(|url| url.scheme() == "https") else {
+            let url = RedactedUrl::new(&repository_url(repository, ""));
+            let message = format!("the token server of `{url}` does not have an https address");
+            let hint = "logins are only sent over TLS; ask the operator of the registry to change its `realm`";
+            return Err(ErrorKind::Authentication.error(message).hint(hint).into());
+        };
+
+        let http = self.http.on_behalf_of(repository_url(repository, ""));
+        let service = challenge.parameter("service").unwrap_or_default();
+
+        let response =
+            if let Some(OciCredential::Token { refresh: Some(refresh), .. }) = &credential {
+                let fields = [
+                    ("grant_type", "refresh_token"),
+                    ("service", service),
+                    ("client_id", CLIENT_ID),
+                    ("scope", scope),
+                    ("refresh_token", refresh.expose()),
+                ];
+                let max_size = MAX_TOKEN_RESPONSE_SIZE;
+                let request = PostRequest { url, fields: &fields, client_login: None, max_size };
+                let response = http.post_form(&request).await?;
+                if response.is_success() {
+                    response
+                } else {
+                    Response { body: refresh.redact_bytes(response.body), ..response }
+                }
+            } else {
+                url.query_pairs_mut().append_pair("service", service).append_pair("scope", scope);
+                if let Some(OciCredential::Password { username, password }) = credential {
+                    set_userinfo(&mut url, &username, &password);
+                }
+                let request = DocumentRequest {
+                    retry: self.retry,
+                    ..DocumentRequest::new(url, MAX_TOKEN_RESPONSE_SIZE)
+                };
+                http.get(&request).await?
+            };
+
+        match response.status {
+            200 => {
+                // The parser's error is dropped, because it could quote the token.
+                let parsed = json::from_slice::<TokenResponse>(&response.body);
+                let parsed =
+                    parsed.map_err(|_| OciError::from_response("to issue a token", &response))?;
+                let token = parsed.token.or(parsed.access_token);
+                Ok(token.filter(|token| !token.is_empty()).map(Secret::new))
+            }
+            400..=403 => Ok(None),
+            _ => Err(OciError::from_response("to issue a token", &response)),
+        }
+    }
 }
 
 /// The server of a repository. `docker.io` is only the name of Docker Hub, and leads to a web site.
@@ -359,109 +460,6 @@ impl<'a> AuthAttempts<'a> {
             }
         }
         Ok(())
-    }
-}
-
-impl OciClient {
-    /// The user's first `count` logins for `repository`. Empty if the access rules deny them, since
-    /// a third party could otherwise get a private package mirrored (promise 6).
-    async fn find_logins(
-        &self,
-        repository: &OciRepository,
-        count: usize,
-    ) -> Result<Vec<OciLogin>, OciError> {
-        if self.http.denies_credentials(&repository_url(repository, "")) {
-            return Ok(Vec::new());
-        }
-        Ok(self.credentials.find(repository.registry(), repository.name(), count).boxed().await?)
-    }
-
-    /// The error for a registry that rejects all `logins`, or requires a missing one.
-    fn unauthorized_error(
-        &self,
-        repository: &OciRepository,
-        refusal: &ResponseDetails,
-        logins: &[OciLogin],
-    ) -> OciError {
-        let registry = repository.registry();
-        let error = |problem| ErrorKind::Authentication.error(format!("`{registry}` {problem}"));
-        let log_in = self.credentials.login_hint(registry, repository.name());
-
-        OciError::Unauthorized(if self.http.denies_credentials(&repository_url(repository, "")) {
-            error("requires a login, which is sent only to registries that you specified")
-                .hint(allow_host_hint(registry_host(repository)))
-        } else if refusal.challenges.are_unsupported() {
-            error("accepts neither passwords nor tokens").hint(refusal.unsupported_login_hint())
-        } else if logins.is_empty() {
-            error("requires a login").hint(log_in)
-        } else {
-            let sources: Vec<_> = logins.iter().map(|login| login.source.as_str()).collect();
-            let sources = sources.join(" and ");
-            error("does not accept the login")
-                .hint(format!("the login from {sources} may have expired or lack access; {log_in}"))
-        })
-    }
-
-    /// A token from the server that the registry names; `None` if the server refuses.
-    async fn fetch_token(
-        &self,
-        repository: &OciRepository,
-        challenge: &Challenge,
-        scope: &str,
-        credential: Option<OciCredential>,
-    ) -> Result<Option<Secret>, OciError> {
-        let realm = challenge.parameter("realm").unwrap_or_default();
-        let Some(mut url) = Url::parse(realm).ok().filter(|url| url.scheme() == "https") else {
-            let url = RedactedUrl::new(&repository_url(repository, ""));
-            let message = format!("the token server of `{url}` does not have an https address");
-            let hint = "logins are only sent over TLS; ask the operator of the registry to change its `realm`";
-            return Err(ErrorKind::Authentication.error(message).hint(hint).into());
-        };
-
-        let http = self.http.on_behalf_of(repository_url(repository, ""));
-        let service = challenge.parameter("service").unwrap_or_default();
-
-        let response =
-            if let Some(OciCredential::Token { refresh: Some(refresh), .. }) = &credential {
-                let fields = [
-                    ("grant_type", "refresh_token"),
-                    ("service", service),
-                    ("client_id", CLIENT_ID),
-                    ("scope", scope),
-                    ("refresh_token", refresh.expose()),
-                ];
-                let max_size = MAX_TOKEN_RESPONSE_SIZE;
-                let request = PostRequest { url, fields: &fields, client_login: None, max_size };
-                let response = http.post_form(&request).await?;
-                if response.is_success() {
-                    response
-                } else {
-                    Response { body: refresh.redact_bytes(response.body), ..response }
-                }
-            } else {
-                url.query_pairs_mut().append_pair("service", service).append_pair("scope", scope);
-                if let Some(OciCredential::Password { username, password }) = credential {
-                    set_userinfo(&mut url, &username, &password);
-                }
-                let request = DocumentRequest {
-                    retry: self.retry,
-                    ..DocumentRequest::new(url, MAX_TOKEN_RESPONSE_SIZE)
-                };
-                http.get(&request).await?
-            };
-
-        match response.status {
-            200 => {
-                // The parser's error is dropped, because it could quote the token.
-                let parsed = json::from_slice::<TokenResponse>(&response.body);
-                let parsed =
-                    parsed.map_err(|_| OciError::from_response("to issue a token", &response))?;
-                let token = parsed.token.or(parsed.access_token);
-                Ok(token.filter(|token| !token.is_empty()).map(Secret::new))
-            }
-            400..=403 => Ok(None),
-            _ => Err(OciError::from_response("to issue a token", &response)),
-        }
     }
 }
 

@@ -138,6 +138,34 @@ impl BlockedRelease {
     pub fn until(&self) -> Option<Timestamp> {
         self.reason.until()
     }
+
+    /// Whether programs may read the URL of the repository or archive in different ways.
+    fn has_ambiguous_url(&self) -> bool {
+        !self.is_ambiguous() && self.name.source().is_some_and(PathPattern::is_ambiguous)
+    }
+
+    /// Where an `allow` block lifts the denial, as the end of a hint.
+    fn place_of_exception(&self) -> &'static str {
+        if self.is_denied_by_mirror() {
+            " to the operator's file of rules, and record that in the mirror with `--config`"
+        } else if self.name.version().is_none() {
+            " to the end of that file"
+        } else {
+            " to the end of the project file"
+        }
+    }
+
+    /// The ways out for a repository or an archive that is or may be denied as a whole.
+    fn source_hints(&self) -> impl Iterator<Item = String> {
+        let rewrite = self.has_ambiguous_url().then(|| {
+            "write it without `\\`, `..`, `;`, double escapes and unusual characters; for git, also without unknown query keys".to_owned()
+        });
+        let exception = self.name.source().and_then(PathPattern::suggest).map(|pattern| {
+            let pattern = pattern.escape_debug();
+            format!("to use it anyway, add `allow \"{pattern}\" {{}}`{}", self.place_of_exception())
+        });
+        rewrite.into_iter().chain(exception)
+    }
 }
 
 impl BlockReason {
@@ -240,35 +268,5 @@ impl Classify for BlockedRelease {
             return error.context("the URL of the source is ambiguous");
         }
         error
-    }
-}
-
-impl BlockedRelease {
-    /// Whether programs may read the URL of the repository or archive in different ways.
-    fn has_ambiguous_url(&self) -> bool {
-        !self.is_ambiguous() && self.name.source().is_some_and(PathPattern::is_ambiguous)
-    }
-
-    /// Where an `allow` block lifts the denial, as the end of a hint.
-    fn place_of_exception(&self) -> &'static str {
-        if self.is_denied_by_mirror() {
-            " to the operator's file of rules, and record that in the mirror with `--config`"
-        } else if self.name.version().is_none() {
-            " to the end of that file"
-        } else {
-            " to the end of the project file"
-        }
-    }
-
-    /// The ways out for a repository or an archive that is or may be denied as a whole.
-    fn source_hints(&self) -> impl Iterator<Item = String> {
-        let rewrite = self.has_ambiguous_url().then(|| {
-            "write it without `\\`, `..`, `;`, double escapes and unusual characters; for git, also without unknown query keys".to_owned()
-        });
-        let exception = self.name.source().and_then(PathPattern::suggest).map(|pattern| {
-            let pattern = pattern.escape_debug();
-            format!("to use it anyway, add `allow \"{pattern}\" {{}}`{}", self.place_of_exception())
-        });
-        rewrite.into_iter().chain(exception)
     }
 }
