@@ -276,9 +276,8 @@ impl Stack {
             self.providers.extend(required_providers::read(block, tool, problems).into_values());
         }
 
-        for block in file.blocks("component").chain(file.blocks("stack")) {
-            self.calls.push(ModuleBlock::new(block));
-        }
+        self.calls
+            .extend(file.blocks("component").chain(file.blocks("stack")).map(ModuleBlock::new));
 
         for block in file.blocks("removed") {
             self.removed += 1;

@@ -253,9 +253,9 @@ impl ModuleDrift {
     pub fn into_errors(self, install_hint: &Hint) -> Vec<Diagnostic> {
         let mut errors = self.denied;
         errors.extend(self.uncompared.into_iter().map(|(_, error)| error));
-        for error in self.outdated.into_iter().chain(self.missing) {
-            errors.push(error.hint(install_hint.clone()));
-        }
+
+        let installable = self.outdated.into_iter().chain(self.missing);
+        errors.extend(installable.map(|error| error.hint(install_hint.clone())));
 
         errors
     }
