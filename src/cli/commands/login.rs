@@ -7,7 +7,7 @@ use clap::Args;
 
 use provender_configuration::ToolChoiceOrigin;
 use provender_foundation::address::{Hostname, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ParseError};
 use provender_protocols::login::{
     BrowserMode, LoginOutcome, LoginRequest, LogoutOutcome, TokenSource, log_in, log_out,
 };
@@ -48,7 +48,7 @@ pub(crate) fn parse_host(text: &str) -> Result<Hostname, String> {
         return Err("expected a host name, not a token".to_owned());
     }
 
-    text.parse().map_err(|error: provender_foundation::address::HostnameError| error.to_string())
+    text.parse().map_err(|error: ParseError| error.to_string())
 }
 
 /// Whether the text contains a token of HCP Terraform or Terraform Enterprise.

@@ -205,9 +205,6 @@ serialize_as_string!(Hostname);
 
 compare_by!(Hostname, comparison);
 
-/// Why a text is not a host name.
-pub type HostnameError = ParseError;
-
 /// Suggests the Unicode form of a punycode label, if it decodes.
 fn unicode_label_hint(label: &str) -> Option<String> {
     let unicode = to_unicode_lenient(label);

@@ -40,7 +40,7 @@ pub use git_ref::{GitRef, RefKind, TagKind};
 pub use go_url::{
     encode_pairs, escape_component, escape_query, query_pairs, sort_query, split_query, unescape,
 };
-pub use hostname::{Hostname, HostnameError};
+pub use hostname::Hostname;
 pub(crate) use module::identifier_length;
 pub use module::{
     CallKey, ModuleAddr, ModulePattern, ModuleSource, ModuleSourceError, ModuleSourceId,

@@ -14,8 +14,8 @@ mod source;
 mod source_id;
 mod subdir;
 
-use crate::address::hostname::{Hostname, HostnameError};
-use crate::diagnostic::{Classification, Classify, ErrorKind};
+use crate::address::hostname::Hostname;
+use crate::diagnostic::{Classification, Classify, ErrorKind, ParseError};
 
 pub(crate) use call_key::identifier_length;
 pub use call_key::{CallKey, is_identifier};
@@ -48,10 +48,10 @@ pub enum ModuleSourceError {
     #[error("`{0}` is a local path, not an address in a module registry")]
     LocalPath(String),
     #[error("module address `{text}` does not begin with a host name")]
-    InvalidHost { text: String, source: HostnameError },
+    InvalidHost { text: String, source: ParseError },
     /// The host name is in punycode, or looks like it.
     #[error("module address `{text}` begins with a punycode host name")]
-    PunycodeHost { text: String, source: HostnameError },
+    PunycodeHost { text: String, source: ParseError },
     #[error("module address `{text}` begins with `{host}`, which has no dot")]
     HostWithoutDot { text: String, host: String },
     #[error("module address `{text}` has the host `{host}`, which is not a module registry")]

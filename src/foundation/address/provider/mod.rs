@@ -4,9 +4,9 @@
 mod addr;
 mod pattern;
 
-use crate::address::hostname::{Hostname, HostnameError, Idn};
+use crate::address::hostname::{Hostname, Idn};
 use crate::address::tool::Tool;
-use crate::diagnostic::{Classification, Classify, ErrorKind};
+use crate::diagnostic::{Classification, Classify, ErrorKind, ParseError};
 
 pub use addr::{ProviderAddr, ProviderSource};
 pub use pattern::ProviderPattern;
@@ -67,7 +67,7 @@ pub enum ProviderAddrError {
     #[error("`{0}` is not a provider address; expected `[HOST/][NAMESPACE/]TYPE`")]
     Malformed(String),
     #[error("provider address `{text}` does not begin with a host name")]
-    InvalidHost { text: String, source: HostnameError },
+    InvalidHost { text: String, source: ParseError },
     #[error("provider address `{text}` has the invalid namespace `{namespace}`")]
     InvalidNamespace { text: String, namespace: String },
     #[error("provider address `{text}` has the invalid type `{ty}`")]
