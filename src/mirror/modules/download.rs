@@ -158,7 +158,7 @@ async fn check_files(
 
     let files = fetched.files(dir);
     let dir = files.root_dir.clone();
-    run_blocking(move || check_size(&dir)).await?;
+    run_blocking(move || check_size(&dir)).await.map_err(Diagnostic::from)?;
     Ok(files)
 }
 

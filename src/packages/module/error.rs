@@ -1,7 +1,7 @@
 //! The errors of a module call. The variant decides whether other calls of the same package fail
 //! too.
 
-use provender_foundation::archive::{ModuleFilesError, ModuleHashError};
+use provender_foundation::archive::ModuleHashError;
 use provender_foundation::diagnostic::{Classification, Classify, Diagnostic, ErrorKind};
 use provender_foundation::fs::DiskError;
 use provender_protocols::git::GitError;
@@ -61,12 +61,6 @@ impl From<GitError> for ModuleInstallError {
 
 impl From<DiskError> for ModuleInstallError {
     fn from(error: DiskError) -> Self {
-        Self::Other(error.into())
-    }
-}
-
-impl From<ModuleFilesError> for ModuleInstallError {
-    fn from(error: ModuleFilesError) -> Self {
         Self::Other(error.into())
     }
 }

@@ -12,6 +12,7 @@ use provender_configuration::UnresolvedCall;
 use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::{Getter, ModuleAddr, PackageSubdir};
 use provender_foundation::archive::check_installable;
+use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::{
     self, ConfinedPath, CopyOptions, Durability, FileModes, RepeatedCopy, TempDir,
 };
@@ -552,7 +553,7 @@ fn prepare_files(
     content: &ConfinedPath,
     files: UnverifiedModule,
 ) -> Result<(), ModuleInstallError> {
-    check_installable(content.unchecked())?;
+    check_installable(content.unchecked()).map_err(Diagnostic::from)?;
     if matches!(files.identity, PackageIdentity::Archive(_)) {
         files.modes.unwrap_or_default().apply(content)?;
     }
