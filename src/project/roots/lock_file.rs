@@ -54,10 +54,8 @@ fn read(
         return Ok(ProviderLocks::default());
     };
 
-    let mut locks = match ProviderLocks::parse_with(&file.text, tool, constraint_policy) {
-        Ok(locks) => locks,
-        Err(error) => return Err(file.redact_error("lock file", path, error)),
-    };
+    let mut locks = ProviderLocks::parse_with(&file.text, tool, constraint_policy)
+        .map_err(|error| file.redact_error("lock file", path, error))?;
 
     if file.outside_error.is_some() {
         // Unknown blocks from outside would be copied into the repository (promise 5).
