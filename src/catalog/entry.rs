@@ -15,7 +15,7 @@ use provender_settings::format_utc_minute;
 
 use crate::unknown::StrictStatus;
 use crate::{
-    Archive, Catalog, CatalogId, EntryId, EntryOrigin, ModuleRelease, Provenance, ProviderRelease,
+    Archive, CatalogId, EntryId, EntryOrigin, ModuleRelease, Provenance, ProviderRelease,
     Repository, UpstreamChanges,
 };
 
@@ -327,13 +327,6 @@ impl Status {
             Self::HeldBack { until } => Some(format!("until {}", format_utc_minute((*until)?))),
             Self::Listed | Self::Pruned { .. } => None,
         }
-    }
-}
-
-impl Catalog {
-    /// Whether the entry `id` exists, but is hidden from clients. Its files may still exist.
-    pub fn is_unlisted(&self, id: &EntryId) -> bool {
-        self.get(id).is_some_and(|entry| !entry.status.is_listed())
     }
 }
 

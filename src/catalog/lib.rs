@@ -328,6 +328,11 @@ impl Catalog {
         self.get(id).is_some_and(|entry| entry.status.is_listed())
     }
 
+    /// Whether the entry `id` exists, but is hidden from clients. Its files may still exist.
+    pub fn is_unlisted(&self, id: &EntryId) -> bool {
+        self.get(id).is_some_and(|entry| !entry.status.is_listed())
+    }
+
     /// Whether the catalog has the entry `id`, and denies it.
     pub fn is_denied(&self, id: &EntryId) -> bool {
         self.get(id).is_some_and(|entry| entry.status.is_denied())
