@@ -5,8 +5,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use provender_foundation::address::{CallKey, ModuleAddr, ModuleSource, split_subdir};
-use provender_foundation::fs;
-use provender_foundation::fs::{ConfinedPath, Durability, ReadRoot, WalkLimits};
+use provender_foundation::fs::{self, ConfinedPath, Durability, ReadRoot, WalkLimits};
 use provender_settings::Environment;
 
 use crate::eval::{EvalError, ModuleInputs};

@@ -6,8 +6,7 @@
 use std::path::{Path, PathBuf};
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
-use provender_foundation::fs;
-use provender_foundation::fs::DiskError;
+use provender_foundation::fs::{self, DiskError};
 use provender_foundation::secret::Secret;
 
 use crate::environment;

@@ -7,8 +7,7 @@ use std::path::{Path, PathBuf};
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Hint, Suggestion, UserDisplay, hint,
 };
-use provender_foundation::fs;
-use provender_foundation::fs::{DiskError, LinkedFile, ReadRoot, ReadRootError};
+use provender_foundation::fs::{self, DiskError, LinkedFile, ReadRoot, ReadRootError};
 use provender_foundation::hcl::{HclFileError, HclMessage, MAX_CONFIG_BYTES, MAX_HCL_BYTES};
 use provender_foundation::text;
 

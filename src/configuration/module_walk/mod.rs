@@ -44,8 +44,7 @@ use provender_foundation::address::{
     CallKey, Hostname, ModuleSource, ProviderAddr, SourceAuthor, Tool, clean_path, contains_git_dir,
 };
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Location, UserDisplay};
-use provender_foundation::fs;
-use provender_foundation::fs::{ReadRoot, ReadRootError, SafePath};
+use provender_foundation::fs::{self, ReadRoot, ReadRootError, SafePath};
 use provender_foundation::secret::register_address;
 use provender_foundation::task::{parallel_map, share_large_stack};
 use provender_foundation::version::{ModuleConstraints, ModuleVersion, VersionConstraints};

@@ -26,6 +26,17 @@ impl PackageId {
         let version = &self.version;
         format!("terraform-provider-{ty}_{version}_{}.zip", self.platform)
     }
+
+    /// Whether a file name has the type, version and platform of this package, in any usual
+    /// spelling.
+    pub fn matches_filename(&self, filename: &str) -> bool {
+        matches_package(self, filename)
+    }
+
+    /// Whether a file name has the standard form, but names another package.
+    pub fn is_filename_of_other_package(&self, filename: &str) -> bool {
+        is_canonical(filename) && !self.matches_filename(filename)
+    }
 }
 
 /// The version and platform that `terraform` and `tofu` read from the name of an archive in a
@@ -68,19 +79,6 @@ const VERSION_SUFFIXES: [&str; 4] = ["x4", "x5", "x6", "bin"];
 /// Words that mark a prerelease, even after the platform.
 const PRERELEASES: [&str; 8] =
     ["alpha", "beta", "dev", "nightly", "pre", "preview", "rc", "snapshot"];
-
-impl PackageId {
-    /// Whether a file name has the type, version and platform of this package, in any usual
-    /// spelling.
-    pub fn matches_filename(&self, filename: &str) -> bool {
-        matches_package(self, filename)
-    }
-
-    /// Whether a file name has the standard form, but names another package.
-    pub fn is_filename_of_other_package(&self, filename: &str) -> bool {
-        is_canonical(filename) && !self.matches_filename(filename)
-    }
-}
 
 /// Whether a name has the form `terraform-provider-TYPE_[v]VERSION_PLATFORM.zip`.
 fn is_canonical(filename: &str) -> bool {

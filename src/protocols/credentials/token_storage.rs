@@ -9,11 +9,9 @@ use provender_foundation::secret::Secret;
 use provender_foundation::task::run_blocking;
 use provender_settings::CliConfig;
 
-use crate::credentials::CredentialsPaths;
-use crate::credentials::file;
 use crate::credentials::helper::CredentialsHelper;
-use crate::credentials::keyring;
 use crate::credentials::keyring_logins::KeyringLogins;
+use crate::credentials::{CredentialsPaths, file, keyring};
 
 /// Where `login` stores a token: the credentials file or a credentials helper.
 #[derive(Debug, Clone, PartialEq, Eq)]

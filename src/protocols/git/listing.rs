@@ -127,16 +127,7 @@ impl GitClient {
         let output = workspace.git(CommandKind::Remote, &arguments, GitInput::Nothing).await?;
         Ok(Arc::new(Refs::parse(&String::from_utf8_lossy(&output))))
     }
-}
 
-/// The date of each tag, by its name without `refs/tags/`: its tagger's, or else its commit's. The
-/// author of a tag chooses both.
-pub type TagDates = BTreeMap<String, Timestamp>;
-
-/// Fetches neither history nor files. A server without filters ignores the second option.
-const ONLY_COMMITS: [&str; 2] = ["--depth=1", "--filter=tree:0"];
-
-impl GitClient {
     /// The dates of `tags`, with one fetch for all. `refs` is the listing of `source`. The result
     /// may have further tags, and lacks those that point to no commit.
     ///
@@ -184,6 +175,13 @@ impl GitClient {
         }
     }
 }
+
+/// The date of each tag, by its name without `refs/tags/`: its tagger's, or else its commit's. The
+/// author of a tag chooses both.
+pub type TagDates = BTreeMap<String, Timestamp>;
+
+/// Fetches neither history nor files. A server without filters ignores the second option.
+const ONLY_COMMITS: [&str; 2] = ["--depth=1", "--filter=tree:0"];
 
 impl GitRepository {
     /// The dates of all tags.

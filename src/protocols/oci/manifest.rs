@@ -18,8 +18,7 @@ use serde::{Deserialize, Serialize};
 
 use provender_foundation::address::Platform;
 use provender_foundation::hash::Sha256Digest;
-use provender_foundation::json;
-use provender_foundation::json::JsonError;
+use provender_foundation::json::{self, JsonError};
 
 /// The media type of packages.
 const ZIP_MEDIA_TYPE: &str = "archive/zip";

@@ -6,8 +6,7 @@
 use std::path::Path;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
-use provender_foundation::fs;
-use provender_foundation::fs::{ConfinedPath, DiskError, Durability};
+use provender_foundation::fs::{self, ConfinedPath, DiskError, Durability};
 use provender_foundation::hcl::MAX_CONFIG_BYTES;
 use provender_foundation::process::defer_interruption;
 use provender_packages::report::WriteMode;
