@@ -124,11 +124,9 @@ impl RepositoryTemplate {
     /// Parses a template. It must contain all three placeholders, unless `is_partial` is set.
     pub fn parse(text: &str, is_partial: bool) -> Result<Self, ParseError> {
         let error = || {
+            let text = redact_url(text);
             let expected = "`${hostname}`, `${namespace}` and `${type}` in it";
-            ParseError::new(format!(
-                "`{}` is not a template; expected {expected}",
-                redact_url(text)
-            ))
+            ParseError::new(format!("`{text}` is not a template; expected {expected}"))
         };
 
         let mut count = [0; PLACEHOLDERS.len()];

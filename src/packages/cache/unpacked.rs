@@ -5,9 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use provender_foundation::fs::{
-    self, ConfinedPath, DiskError, FileFingerprint, PortableFingerprint,
-};
+use provender_foundation::fs;
+use provender_foundation::fs::{ConfinedPath, DiskError, FileFingerprint, PortableFingerprint};
 use provender_foundation::hash::PackageHash;
 
 use crate::cache::dir_hashes::DirHashCache;

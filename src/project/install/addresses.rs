@@ -113,12 +113,8 @@ async fn install_providers(
     let source = &*clients.source;
     let jobs = context.settings.jobs;
 
-    let requirement = |request: &ProviderRequest| {
-        ProviderRequirement::new(
-            request.addr.clone(),
-            request.constraints.clone(),
-            SpecifiedBy::User,
-        )
+    let requirement = |ProviderRequest { addr, constraints }: &ProviderRequest| {
+        ProviderRequirement::new(addr.clone(), constraints.clone(), SpecifiedBy::User)
     };
     let requirements: Vec<ProviderRequirement> = requests.iter().map(requirement).collect();
     let prereleases = Prereleases::ExactOnly;
