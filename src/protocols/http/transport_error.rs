@@ -87,8 +87,9 @@ impl TransportErrorKind {
 #[error("{kind}")]
 pub struct TransportError {
     pub(super) kind: TransportErrorKind,
+    /// The most specific description, usually the innermost cause from the HTTP and TLS libraries.
     #[source]
-    detail: Option<InnermostError>,
+    detail: Option<Box<dyn Error + Send + Sync>>,
     /// Whether the connection was closed early, without a TCP error.
     pub(super) is_unexpected_eof: bool,
     /// Whether the request is not retried, whatever the kind. The message then counts no attempts.
@@ -98,19 +99,16 @@ pub struct TransportError {
     pub(super) proxy: Option<Box<(ProxyUrl, Challenges)>>,
 }
 
-/// The most specific description of a network error, usually the innermost cause from the HTTP and
-/// TLS libraries.
-#[derive(Debug, thiserror::Error)]
-#[error("{0}")]
-struct InnermostError(String);
-
 impl TransportError {
-    fn new(kind: TransportErrorKind, detail: Option<InnermostError>) -> Self {
+    fn new(kind: TransportErrorKind, detail: Option<Box<dyn Error + Send + Sync>>) -> Self {
         Self { kind, detail, is_unexpected_eof: false, is_final: false, proxy: None }
     }
 
-    fn with_detail(kind: TransportErrorKind, detail: impl Into<String>) -> Self {
-        Self::new(kind, Some(InnermostError(detail.into())))
+    fn with_detail(
+        kind: TransportErrorKind,
+        detail: impl Into<Box<dyn Error + Send + Sync>>,
+    ) -> Self {
+        Self::new(kind, Some(detail.into()))
     }
 
     /// The same error of a request through `proxy`, which gave `response` when asked for a tunnel.
@@ -185,11 +183,11 @@ fn causes(error: &reqwest::Error) -> Vec<&(dyn Error + 'static)> {
 
 /// The innermost cause of `error`, which is the most specific. The outer causes only add variants
 /// of "error while".
-fn innermost_detail(error: &reqwest::Error) -> Option<InnermostError> {
+fn innermost_detail(error: &reqwest::Error) -> Option<Box<dyn Error + Send + Sync>> {
     let last = causes(error).last()?.to_string();
     // Some messages of the TLS library end with a link to its documentation.
     let message = last.split(": https://").next().unwrap_or_default();
-    Some(InnermostError(message.to_owned()))
+    Some(message.into())
 }
 
 fn classify(error: &reqwest::Error) -> TransportErrorKind {
