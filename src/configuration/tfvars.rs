@@ -195,7 +195,7 @@ fn is_auto_tfvars(name: &str) -> bool {
 fn parse_values(file: &Path, bytes: &[u8]) -> Result<BTreeMap<String, InputValue>, String> {
     let is_json = is_json(file);
     let text = if is_json { text::decode_utf8(bytes) } else { hcl::decode(bytes) };
-    let text = text.map_err(|error| format!("line {}: {error}", error.position().line))?;
+    let text = text.map_err(|error| format!("line {}: {error}", error.position.line))?;
     let values = parse_tfvars(&text, is_json)?;
 
     let name = file.file_name().unwrap_or_default().to_string_lossy();

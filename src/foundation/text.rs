@@ -10,26 +10,18 @@ use crate::diagnostic::{Position, SourceText};
 
 /// A file of the tools is not in the only encoding that they read.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum EncodingError {
-    /// The file has the byte order mark of the named encoding.
-    #[error("the file is {0} text; save it as UTF-8")]
-    OtherEncoding(&'static str),
-    #[error("this line is not UTF-8 text; save the file as UTF-8")]
-    InvalidByte(Position),
+#[error("{message}")]
+pub struct EncodingError {
+    /// Where the file stops being UTF-8.
+    pub position: Position,
+    message: String,
 }
 
 impl EncodingError {
     /// The error for an invalid byte that comes after the text `before`.
     pub fn after(before: &str) -> Self {
-        Self::InvalidByte(SourceText::new(before).position(before.len()))
-    }
-
-    /// Where the file stops being UTF-8.
-    pub fn position(&self) -> Position {
-        match self {
-            Self::OtherEncoding(_) => Position { line: 1, column: 1 },
-            Self::InvalidByte(position) => *position,
-        }
+        let message = "this line is not UTF-8 text; save the file as UTF-8".to_owned();
+        Self { position: SourceText::new(before).position(before.len()), message }
     }
 }
 
@@ -44,7 +36,8 @@ pub fn decode(bytes: &[u8]) -> Cow<'_, str> {
 pub fn decode_utf8(bytes: &[u8]) -> Result<Cow<'_, str>, EncodingError> {
     let (text, encoding, _) = UTF_8.decode(bytes);
     if encoding != UTF_8 {
-        return Err(EncodingError::OtherEncoding(encoding.name()));
+        let message = format!("the file is {} text; save it as UTF-8", encoding.name());
+        return Err(EncodingError { position: Position { line: 1, column: 1 }, message });
     }
     Ok(text)
 }

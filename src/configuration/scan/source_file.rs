@@ -75,7 +75,7 @@ impl SourceFile {
         let path: Arc<Path> = Arc::from(path);
         let text = if is_json(&path) { text::decode_utf8(bytes) } else { hcl::decode(bytes) };
         let text = text.map_err(|error| {
-            let Position { line, column } = error.position();
+            let Position { line, column } = error.position;
             let location = Location { column: Some(column), ..Location::new(&path, line) };
             ConfigProblem::new(&location, error.to_string())
         })?;

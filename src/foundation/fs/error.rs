@@ -65,12 +65,8 @@ pub(super) struct SymlinkInPathError;
 
 /// The limit that a directory walk exceeded.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum WalkLimitError {
-    #[error("directories are nested more than {0} levels deep")]
-    Depth(usize),
-    #[error("it has more than {0} entries")]
-    Entries(usize),
-}
+#[error("{0}")]
+pub(super) struct WalkLimitError(pub(super) String);
 
 pub(super) fn unsupported_file_type_error() -> io::Error {
     io::Error::other("it is not a file, directory or link")

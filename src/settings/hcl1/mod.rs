@@ -62,7 +62,7 @@ pub fn parse(bytes: &[u8]) -> Result<Body, SyntaxError> {
             }
 
             let error = decode_utf8(bytes).err().unwrap_or_else(|| EncodingError::after(&valid));
-            return Err(SyntaxError::new(error.position(), error.to_string()));
+            return Err(SyntaxError::new(error.position, error.to_string()));
         }
     };
 

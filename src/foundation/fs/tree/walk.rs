@@ -83,15 +83,14 @@ impl Iterator for DirWalk {
     type Item = Result<DirEntry, DiskError>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        let limit_error =
-            |dir, limit| DiskError::wrap("read the directory", dir)(io::Error::other(limit));
+        let limit_error = |dir, message| {
+            DiskError::wrap("read the directory", dir)(io::Error::other(WalkLimitError(message)))
+        };
 
         // Check the limit one step late, since the caller may have excluded the previous entry.
         if self.count > self.limits.entries && self.entries.take().is_some() {
-            return Some(Err(limit_error(
-                &self.root,
-                WalkLimitError::Entries(self.limits.entries),
-            )));
+            let message = format!("it has more than {} entries", self.limits.entries);
+            return Some(Err(limit_error(&self.root, message)));
         }
 
         let entry = match self.entries.as_mut()?.next()? {
@@ -103,7 +102,9 @@ impl Iterator for DirWalk {
         if entry.depth() > self.limits.depth {
             self.exclude(&entry);
             let dir = entry.path().parent().unwrap_or(&self.root);
-            return Some(Err(limit_error(dir, WalkLimitError::Depth(self.limits.depth))));
+            let message =
+                format!("directories are nested more than {} levels deep", self.limits.depth);
+            return Some(Err(limit_error(dir, message)));
         }
 
         Some(Ok(entry))
