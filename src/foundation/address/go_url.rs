@@ -127,6 +127,13 @@ pub fn query_pairs(query: &str) -> Option<Vec<(String, String)>> {
         .collect()
 }
 
+/// Removes all pairs with this `key`, and returns the value of the first.
+pub fn take_pair(pairs: &mut Vec<(String, String)>, key: &str) -> Option<String> {
+    let first = pairs.iter().find(|(name, _)| name == key).map(|(_, value)| value.clone());
+    pairs.retain(|(name, _)| name != key);
+    first
+}
+
 /// Encodes pairs as a query, in order and without the leading `?`.
 pub fn encode_pairs(pairs: &[(String, String)]) -> String {
     let encode =

@@ -38,7 +38,8 @@ pub use getter::Getter;
 pub use git_name::{commit_prefix, contains_git_dir, normalize_file_name};
 pub use git_ref::{GitRef, RefKind, TagKind};
 pub use go_url::{
-    encode_pairs, escape_component, escape_query, query_pairs, sort_query, split_query, unescape,
+    encode_pairs, escape_component, escape_query, query_pairs, sort_query, split_query, take_pair,
+    unescape,
 };
 pub use hostname::Hostname;
 pub(crate) use module::identifier_length;

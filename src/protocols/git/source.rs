@@ -17,7 +17,7 @@ use url::Url;
 
 use provender_foundation::address::{
     GitRef, Organisation, RefKind, RemoteModule, RepositoryName, encode_pairs, query_pairs,
-    unescape,
+    take_pair, unescape,
 };
 use provender_foundation::hash::CommitId;
 use provender_foundation::secret::{Secret, may_have_secrets};
@@ -148,11 +148,7 @@ impl GitSource {
 
         let mut pairs =
             query_pairs(query).ok_or_else(|| GitError::bad_source("its query cannot be parsed"))?;
-        let mut take = |key: &str| {
-            let first = pairs.iter().find(|(name, _)| name == key).map(|(_, value)| value.clone());
-            pairs.retain(|(name, _)| name != key);
-            first.filter(|value| !value.is_empty())
-        };
+        let mut take = |key: &str| take_pair(&mut pairs, key).filter(|value| !value.is_empty());
 
         if take("checksum").is_some() {
             return Err(source_errors::checksum_of_directory().into());

@@ -12,7 +12,7 @@ use html5gum::{Token, Tokenizer};
 use url::Url;
 
 use provender_foundation::address::{
-    RemoteModule, Tool, encode_pairs, query_pairs, split_query, unescape,
+    RemoteModule, Tool, encode_pairs, query_pairs, split_query, take_pair, unescape,
 };
 use provender_foundation::archive::{
     ChecksumSource, ModuleChecksum, ModuleFormat, ModuleLimits, UrlFormat, unpack_module,
@@ -309,14 +309,9 @@ impl SourceUrl {
         let mut pairs =
             query_pairs(url.query().unwrap_or_default()).ok_or_else(source_errors::bad_url)?;
 
-        let mut take = |key: &str| {
-            let first = pairs.iter().find(|(name, _)| name == key).map(|(_, value)| value.clone());
-            pairs.retain(|(name, _)| name != key);
-            first
-        };
-        let archive = take("archive");
-        let checksum = take("checksum");
-        take("filename");
+        let archive = take_pair(&mut pairs, "archive");
+        let checksum = take_pair(&mut pairs, "checksum");
+        take_pair(&mut pairs, "filename");
 
         pairs.sort_by(|a, b| a.0.cmp(&b.0));
         let query = encode_pairs(&pairs);
