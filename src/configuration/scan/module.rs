@@ -106,9 +106,8 @@ impl Module {
         let variables = content.blocks.iter().filter(|block| block.kind == "variable");
         self.variable_blocks.extend(variables.cloned());
 
-        for local in content.blocks("locals").flat_map(|block| &block.content.attributes) {
-            self.locals.insert(local.name.clone(), local.text.clone());
-        }
+        let locals = content.blocks("locals").flat_map(|block| &block.content.attributes);
+        self.locals.extend(locals.map(|local| (local.name.clone(), local.text.clone())));
     }
 
     /// The variables, with their override blocks applied.
@@ -276,8 +275,8 @@ impl Stack {
             self.providers.extend(required_providers::read(block, tool, problems).into_values());
         }
 
-        self.calls
-            .extend(file.blocks("component").chain(file.blocks("stack")).map(ModuleBlock::new));
+        let calls = file.blocks("component").chain(file.blocks("stack"));
+        self.calls.extend(calls.map(ModuleBlock::new));
 
         for block in file.blocks("removed") {
             self.removed += 1;

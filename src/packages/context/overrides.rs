@@ -45,12 +45,11 @@ pub(super) fn dev_overrides(
     tool: Tool,
 ) -> BTreeMap<ProviderAddr, DevOverride> {
     let running = ReattachProviders::from_environment(environment).unwrap_or_default();
+    let addrs = running.names().flat_map(|name| ProviderAddr::parse(name, tool));
 
     let mut all = BTreeMap::new();
     all.extend(dirs.into_iter().map(|(addr, dir)| (addr, DevOverride::Directory(dir))));
-    for addr in running.names().flat_map(|name| ProviderAddr::parse(name, tool)) {
-        all.insert(addr, DevOverride::Running);
-    }
+    all.extend(addrs.map(|addr| (addr, DevOverride::Running)));
     all
 }
 

@@ -94,9 +94,8 @@ fn left_out_list(report: &UpgradeReport) -> Vec<String> {
     let no_roots = BTreeSet::new();
     let mut lines: Vec<_> =
         report.kept.iter().map(|(text, roots)| list_item(text, roots)).collect();
-    for line in unchecked_lines(own_rows(report), 0) {
-        lines.push(list_item(&line, &no_roots));
-    }
+    lines
+        .extend(unchecked_lines(own_rows(report), 0).iter().map(|line| list_item(line, &no_roots)));
     lines.extend(error_blocks(&report.roots.errors()));
     lines
 }
