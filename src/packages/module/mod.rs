@@ -49,7 +49,6 @@ pub use lock::verify::{
     UnverifiedModule, check_directory, check_downloaded, check_files, is_locked_package,
 };
 pub use mirror::{CatalogSource, MirroredRelease, ModuleMirror, TagStatuses, UncatalogedModules};
-pub use resolve::location::FetchedRelease;
 pub use resolve::releases::{OfflineVersions, VersionListingMirror};
 pub(crate) use resolve::resolver::ModuleVersionCache;
 pub use resolve::resolver::{ModuleResolver, RefsCache};

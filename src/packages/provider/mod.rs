@@ -36,7 +36,7 @@ pub use locked_hashes::{LockMode, LockedHashes, has_checksums};
 pub use select::requirement::{ProviderRequirement, RequirementKind, VersionChoice, VersionLimit};
 pub use select::resolution::{PlatformChoice, Resolution, RetainedVersions, SkipReason, resolve};
 pub use select::version_selection::{
-    Eligibility, VersionCandidates, VersionSelection, select_latest, versions_error,
+    VersionCandidates, VersionSelection, select_latest, versions_error,
 };
 pub use select::versions::{list_versions, report_registry_warnings};
 pub use source::{

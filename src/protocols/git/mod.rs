@@ -61,7 +61,6 @@ pub use expected_tags::ExpectedTags;
 pub use history::{CommittedFile, History};
 pub use ignore::IgnoredFile;
 pub use lfs::LFS_POINTER_START;
-pub use line_ends::LineEndConversion;
 pub use listing::{ListedRefs, TagDates};
 pub use refs::{BRANCH_PREFIX, Head, Refs, TAG_PREFIX, is_branch_or_tag};
 pub use repository::{CommitLookup, GitRepository, no_such_ref_error};
