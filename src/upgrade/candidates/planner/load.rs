@@ -54,10 +54,8 @@ impl UpgradePlanner<'_> {
 
     /// Replaces the latest resolution of each of these root modules.
     pub(super) async fn load_resolutions(&mut self, resolved: Vec<(usize, ResolvedRoot)>) {
-        let mut pending = Vec::new();
-        for (index, resolved) in resolved {
-            pending.push(self.read_declarations(index, &resolved));
-        }
+        let read = |(index, resolved)| self.read_declarations(index, &resolved);
+        let mut pending: Vec<_> = resolved.into_iter().map(read).collect();
 
         self.list_releases(&mut pending).await;
 
