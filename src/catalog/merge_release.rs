@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 
 use provender_foundation::address::Platform;
-use provender_foundation::hash::PackageHash;
 use provender_protocols::signature::Shasums;
 
 use crate::{Checksums, ChecksumsLayout, ProviderRelease, contradicts};
@@ -71,7 +70,7 @@ fn replace_external(old: &mut ProviderRelease, new: &ProviderRelease) -> Option<
     for (platform, package) in &new.packages {
         let Some(external) = old.external.remove(platform) else { continue };
 
-        if contradicts(&external.hashes, &[package.h1.clone(), PackageHash::zh(package.sha256)]) {
+        if contradicts(&external.hashes, &package.hashes()) {
             conflict = Some(format!("its external archive for {platform} has other hashes"));
         }
     }

@@ -223,8 +223,7 @@ pub fn add_entry(
         return Ok(());
     }
 
-    let is_denied = catalog.get(&id).is_some_and(|stored| stored.status.is_denied());
-    if entry.is_own_release(&catalog.id) || (entry.status.is_listed() && !is_denied) {
+    if entry.is_own_release(&catalog.id) || (entry.status.is_listed() && !catalog.is_denied(&id)) {
         add_packages(catalog, from, entry, signers, overwrite, now)?;
     }
 
