@@ -45,18 +45,6 @@ impl Classification {
     }
 }
 
-impl ErrorKind {
-    /// This error kind with one hint.
-    pub fn hint(self, hint: impl Into<Hint>) -> Classification {
-        self.hints([hint])
-    }
-
-    /// This error kind with any number of hints.
-    pub fn hints(self, hints: impl IntoIterator<Item: Into<Hint>>) -> Classification {
-        Classification { hints: hints.into_iter().map(Into::into).collect(), ..self.into() }
-    }
-}
-
 /// Classifies an error by its kind alone, without hints.
 impl From<ErrorKind> for Classification {
     fn from(kind: ErrorKind) -> Self {
@@ -150,6 +138,16 @@ impl ErrorKind {
         Self::Remote,
         Self::Interrupted,
     ];
+
+    /// This error kind with one hint.
+    pub fn hint(self, hint: impl Into<Hint>) -> Classification {
+        self.hints([hint])
+    }
+
+    /// This error kind with any number of hints.
+    pub fn hints(self, hints: impl IntoIterator<Item: Into<Hint>>) -> Classification {
+        Classification { hints: hints.into_iter().map(Into::into).collect(), ..self.into() }
+    }
 
     /// The name in JSON reports, e.g. `not_found`.
     pub fn name(self) -> &'static str {
