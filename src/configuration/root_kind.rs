@@ -11,7 +11,9 @@ use provender_settings::Environment;
 use crate::eval::{EvalError, ModuleInputs};
 use crate::lockfile::{LOCK_FILE_NAME, LockFileText, LockFiles, ModuleLock};
 use crate::root_module::{RootModule, RootModuleKind};
-use crate::scan::{CallUsage, ModuleFiles, ScanError, is_configuration_file, is_stack};
+use crate::scan::{
+    CallUsage, ModuleFiles, ModuleInterface, ScanError, is_configuration_file, is_stack,
+};
 use crate::terragrunt::{
     DependencyOutput, GENERATED_UNITS_DIR, Unit, UnitDownload, UnitEnvironment, UnitReader,
     UnitSource, UnresolvedUnitPart, has_stack_file, unit_file,
@@ -107,6 +109,17 @@ impl RootModule {
     pub fn read_dependency_outputs(&self) -> Vec<DependencyOutput> {
         let Some(reader) = self.unit_reader() else { return Vec::new() };
         reader.read_dependency_outputs().unwrap_or_default()
+    }
+
+    /// The outputs that this unit adds to its source, in its own or in generated files. Blocks the
+    /// thread.
+    pub fn unit_output_names(&self) -> BTreeSet<String> {
+        let generated = self.read_unit().into_iter().flatten().flat_map(|unit| unit.generated);
+        let generated = generated.map(|file| (file.path, file.contents.text.as_bytes().to_vec()));
+
+        let own = ModuleFiles { dir: self.dir.clone(), package: self.repository.clone() };
+        let interface = ModuleInterface::read_with(&own, self.tool, generated.collect());
+        interface.unwrap_or_default().outputs.into_keys().collect()
     }
 
     /// The variables that the environment and `.tfvars` files are known to set for this unit, if its

@@ -21,7 +21,7 @@ use provender_settings::Environment;
 
 use crate::command_line::NON_EVALUATING_COMMANDS;
 use crate::files::{NamedProgram, ToolSearchPath, is_large_binary};
-use crate::program::is_terragrunt;
+use crate::program::{ToolProgram, is_terragrunt};
 
 /// The commands that a shim refuses in a unit whose source is denied.
 const EVALUATING_COMMANDS: &[&str] =
@@ -115,8 +115,14 @@ impl TerragruntRun {
     }
 
     /// Whether the call may well end without running the tool. With a filter, only Terragrunt's own
-    /// binary counts, since a version manager may put another tool first on `PATH`.
+    /// binary counts, since a version manager may put another tool first on `PATH`. A wrapper in
+    /// `--tf-path` may have run the tool without a shim.
     pub(super) fn may_skip_tool(&self, is_own_binary: bool, environment: &Environment) -> bool {
+        let tool = self.options.get("tf-path", environment);
+        if tool.is_some_and(|tool| ToolProgram::parse(Path::new(tool)).is_none()) {
+            return false;
+        }
+
         let mut filters = ["filter", "filter-affected"].into_iter();
         matches!(self.commands.first().map(String::as_str), Some("backend" | "exec"))
             || (is_own_binary && filters.any(|name| self.options.is_on(name, environment)))

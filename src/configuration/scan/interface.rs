@@ -73,9 +73,16 @@ impl ModuleInterface {
     ///
     /// Fails if a file cannot be read, or is a symlink out of the package.
     pub fn read(module: &ModuleFiles, tool: Tool) -> io::Result<Self> {
-        let set = FileSet::list(&module.dir, tool, ModuleKind::Child)?;
+        Self::read_with(module, tool, BTreeMap::new())
+    }
 
-        let mut files = BTreeMap::new();
+    /// Like [`Self::read`], with further `files` that are not on disk, by their names.
+    pub(crate) fn read_with(
+        module: &ModuleFiles,
+        tool: Tool,
+        mut files: BTreeMap<String, Vec<u8>>,
+    ) -> io::Result<Self> {
+        let set = FileSet::list(&module.dir, tool, ModuleKind::Child)?;
         for file in set.primary.into_iter().chain(set.overrides) {
             let bytes = module.package.read_capped(&module.dir.join(file.path), MAX_CONFIG_BYTES);
             files.insert(file.name, bytes.map_err(io::Error::other)?);

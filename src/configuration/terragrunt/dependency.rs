@@ -44,9 +44,8 @@ fn dependency_dir(files: &[Option<Scope<'_>>], label: &str) -> Option<PathBuf> {
         })
     };
 
-    if let Some((_, Ok(skips))) = argument("skip_outputs")
-        && &*skips == "true"
-    {
+    let is = |name, value: &str| matches!(argument(name), Some((_, Ok(text))) if &*text == value);
+    if is("skip_outputs", "true") || is("enabled", "false") {
         return None;
     }
 

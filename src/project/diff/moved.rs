@@ -12,7 +12,7 @@ use futures_util::future::{join, join_all};
 use provender_configuration::lockfile::LockedModule;
 use provender_configuration::{DependencyGraph, ModuleFiles, ModuleWalk, UnresolvedCall};
 use provender_foundation::address::{CallKey, ModuleSource};
-use provender_foundation::diagnostic::{Diagnostic, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::fs;
 use provender_foundation::task::{SingleFlightCache, parallel_map};
 use provender_packages::context::{FetchRules, RunContext};
@@ -161,12 +161,18 @@ impl Downloads<'_> {
                 biased;
                 result = Box::pin(read) => match result {
                     Ok(files) => return Some(Arc::new(files)),
-                    Err(error) => with_causes(&error),
+                    Err(error) => Diagnostic::from(error),
                 },
-                () = wait_for_silence(MAX_SILENCE) => "its host does not answer".to_owned(),
+                () = wait_for_silence(MAX_SILENCE) => ErrorKind::Remote.error("its host does not answer"),
             };
 
-            tracing::info!("cannot read {}: {cause}", locked.label());
+            // Unlike an outage, a package that differs from its lock entry needs a look.
+            let error = cause.context(format!("cannot read {}", locked.label()));
+            if error.kind() == ErrorKind::Verification {
+                error.warn();
+            } else {
+                tracing::info!("{}", with_causes(&error));
+            }
             None
         };
 

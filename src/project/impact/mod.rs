@@ -132,7 +132,8 @@ impl ImpactSearch {
         calls.get(&moved.name).filter(|usage| !usage.is_incomplete).ok_or(UNREADABLE_CALL)
     }
 
-    /// The outputs of `unit` that any unit of its repository reads, whether the run has that or not.
+    /// The outputs of the source of `unit` that any unit of its repository reads, whether the run has
+    /// that or not.
     fn outputs_read_from(
         &mut self,
         context: &RunContext<'_>,
@@ -142,7 +143,8 @@ impl ImpactSearch {
         let all = self.read_outputs.entry(unit.repository.dir().to_owned());
         let all = all.or_insert_with_key(|top| find_dependency_outputs(context, top)).as_ref()?;
 
-        let own = all.iter().filter(|output| output.unit_dir == dir);
+        let added = unit.unit_output_names();
+        let own = all.iter().filter(|read| read.unit_dir == dir && !added.contains(&read.name));
         Some(own.map(|output| (output.name.clone(), output.location.clone())).collect())
     }
 

@@ -182,6 +182,8 @@ type UnhashedPackage<'a> = (PackageId, PackageMeta, Vec<&'a LockingState<'a>>);
 struct UnpublishedPackage<'a> {
     states: Vec<&'a LockingState<'a>>,
     warning: String,
+    /// Whether the user can do nothing about it.
+    is_final: bool,
     /// Replaces the warning in a root module that gets no package of this version.
     error: Diagnostic,
 }
@@ -298,6 +300,8 @@ impl<'a> LockRun<'a, '_> {
                 let may_skip = !self.options.requires_all_platforms
                     && matches!(&failure, PackageError::Source(cause) if cause.is_unpublished(&id.platform));
                 let warning = may_skip.then(|| failure.to_string());
+                let is_final =
+                    matches!(&failure, PackageError::Source(cause) if cause.is_never_built());
 
                 let mut error = package_error(states[0].options.verb(), id, failure);
                 if mirror_use == MirrorUse::InsteadOfRegistry && error.kind() == ErrorKind::NotFound
@@ -307,7 +311,8 @@ impl<'a> LockRun<'a, '_> {
 
                 if let Some(warning) = warning {
                     let key = (states[0].root.source_id, id.clone());
-                    let package = UnpublishedPackage { states: states.to_vec(), warning, error };
+                    let package =
+                        UnpublishedPackage { states: states.to_vec(), warning, is_final, error };
                     self.unpublished.borrow_mut().insert(key, package);
                 } else {
                     for state in states {
@@ -334,11 +339,11 @@ impl<'a> LockRun<'a, '_> {
                 {
                     record_error(state, id, &package.error);
                 } else {
-                    // The user has heard of it when the lock file was written.
-                    if state.has_new_hashes() {
-                        tracing::warn!("{}", package.warning);
-                    } else {
+                    // The user has heard of it when the entry was written.
+                    if package.is_final && !state.writes_entry(id) {
                         tracing::info!("{}", package.warning);
+                    } else {
+                        tracing::warn!("{}", package.warning);
                     }
                     state.record_skipped(id);
                 }

@@ -54,10 +54,11 @@ fn read(
         return Ok(ProviderLocks::default());
     };
 
+    let is_outside = file.outside_error.is_some();
     let mut locks = ProviderLocks::parse_with(&file.text, tool, constraint_policy)
         .map_err(|error| file.redact_error("lock file", path, error))?;
 
-    if file.outside_error.is_some() {
+    if is_outside {
         // Unknown blocks from outside would be copied into the repository (promise 5).
         locks.other_blocks = UnknownLockBlocks::default();
     }

@@ -398,10 +398,13 @@ impl<'r> LockingState<'r> {
         packages.iter().filter_map(failure).collect()
     }
 
-    /// Whether a package is added to the lock file, or would be.
-    pub(crate) fn has_new_hashes(&self) -> bool {
-        let packages = &self.results.borrow().summary.packages;
-        packages.iter().any(|outcome| matches!(outcome.action, Action::Locked | Action::WouldLock))
+    /// Whether the version of `id` is new in the lock file, or the file gets further hashes.
+    pub(crate) fn writes_entry(&self, id: &PackageId) -> bool {
+        let entry = self.resolved.locks().on_disk.providers.get(&id.addr);
+        let is_locking = |action: &Action| matches!(action, Action::Locked | Action::WouldLock);
+
+        entry.is_none_or(|entry| entry.version != id.version)
+            || self.results.borrow().summary.packages.iter().any(|new| is_locking(&new.action))
     }
 
     /// The packages that `--check` would lock.

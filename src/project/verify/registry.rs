@@ -168,17 +168,19 @@ async fn fetch_locked_releases<'l>(
         }
     }
 
-    // An unpublished platform is only a warning if the same lock entry is checked for another
+    // An unpublished platform passes only if the same lock entry is checked for another
     // platform. Otherwise forged hashes would pass unchecked (promise 3).
     for (id, mut locks, error) in unpublished {
         if let Some(release) = releases.get(&(id.addr.clone(), id.version.clone())) {
             locks.retain(|(file, _)| !release.is_locked_in(file));
         }
 
-        if locks.is_empty() {
-            tracing::warn!("{error}");
-        } else {
+        if !locks.is_empty() {
             record_source_error(results, id, &locks, error);
+        } else if error.is_never_built() {
+            tracing::info!("{error}");
+        } else {
+            tracing::warn!("{error}");
         }
     }
 

@@ -471,6 +471,7 @@ impl GitWorkspace {
         subcommand_name: &str,
     ) -> GitError {
         let mut size = 0;
+        let mut responses = 0;
         loop {
             let current_size = self.size().await;
             if current_size + self.trace().size() > self.max_repository_size {
@@ -479,6 +480,11 @@ impl GitWorkspace {
                     .error(format!("the repository exceeds {gibibytes} GiB including its history"))
                     .hint("add `depth=1` to the module source to fetch only the newest commit")
                     .into();
+            }
+
+            let current_responses = self.trace().last_exchange().responses;
+            if std::mem::replace(&mut responses, current_responses) < current_responses {
+                record_response();
             }
 
             if current_size != size {

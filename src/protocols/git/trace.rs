@@ -62,6 +62,8 @@ struct ChildEvent {
 #[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 pub(super) struct HttpExchange {
     status: Option<u16>,
+    /// How many responses have arrived.
+    pub(super) responses: usize,
     pub(super) location: Option<String>,
     has_authorization: bool,
     /// Whether curl built the `Authorization` header from a login, as opposed to
@@ -217,6 +219,7 @@ impl HttpExchange {
             let (name, value) = header.split_once([':', ' ']).unwrap_or_default();
             if name.starts_with("HTTP/") {
                 self.status = value.split_whitespace().next().and_then(|code| code.parse().ok());
+                self.responses += 1;
                 self.waits_for_server = self.status != Some(401);
             } else if name.eq_ignore_ascii_case("location") {
                 self.location = Some(value.trim().to_owned());

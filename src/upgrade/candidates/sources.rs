@@ -23,6 +23,7 @@ use provender_project::{ConfiguredRoot, DependencyAddr, DependencyRelease, Sourc
 use provender_settings::BlockedRelease;
 
 use crate::candidates::dependency::{Dependency, NewestReleases};
+use crate::candidates::target::UpgradeTarget;
 
 /// Releases, newest first.
 type ReleaseList = Result<Rc<[DependencyRelease]>, Diagnostic>;
@@ -256,17 +257,19 @@ pub(super) async fn newest_releases(
     let any = policy.newest(releases, &|release| Some(release) > policy.current).await?;
 
     Ok(NewestReleases {
-        allowed: selected_release(allowed)?,
-        stable: selected_release(stable)?,
+        allowed: selected_release(allowed, dependency)?,
+        stable: selected_release(stable, dependency)?,
         prerelease: any.newest().filter(|release| release.version.is_prerelease()).cloned(),
     })
 }
 
 fn selected_release(
     mut selection: VersionSelection<DependencyRelease>,
+    dependency: &Dependency,
 ) -> Result<Option<DependencyRelease>, Diagnostic> {
-    // A denial that leaves a choice needs no word. One of the current release has its own warning.
-    if selection.newest().is_some() {
+    // A denial that leaves a choice needs no word, unless it may be that of a named version. One of
+    // the current release has its own warning.
+    if selection.newest().is_some() && !matches!(dependency.target, UpgradeTarget::Exactly(_)) {
         selection.rejected.retain(|blocked| !blocked.is_denied());
     }
 

@@ -115,6 +115,13 @@ impl SourceError {
         matches!(self, Self::NoPlatform(_) | Self::PlatformNowhere(_)) && platform.has_go_names()
     }
 
+    /// Whether the registry itself has no package for the platform, so that nobody can add one. A
+    /// mirror may merely lack it.
+    pub fn is_never_built(&self) -> bool {
+        let Self::NoPlatform(error) = self else { return false };
+        error.reason().is_some_and(|reason| matches!(reason.kind, ReasonKind::MissingPlatform))
+    }
+
     /// Whether a request for versions has shown that no source has the provider.
     pub fn is_unknown_provider(&self) -> bool {
         matches!(self, Self::NotFound(_) | Self::ProviderNotFound(_))

@@ -2,11 +2,12 @@
 
 use std::fs;
 
-use provender_test_support::Fault;
+use provender_test_support::archive::{archive_file, zip};
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::HOST;
 use provender_test_support::fixtures::served_mirror::assert_has;
 use provender_test_support::repository::{commit_all, git, git_init};
+use provender_test_support::{Fault, Reply};
 
 use crate::commands::upgrade::breaking_changes::{
     FITTING, call, finding_lines, findings, with_breaking_release,
@@ -81,6 +82,18 @@ fn host_that_does_not_answer_fails_nothing() {
         diff_findings(&fixture, &[]),
         ["not_compared the new version was not read main.tf:1"]
     );
+}
+
+#[test]
+fn package_that_differs_from_its_entry_gets_a_warning() {
+    let fixture = with_locked_call();
+    raise_version(&fixture);
+    fs::remove_dir_all(fixture.cx.cache()).unwrap();
+    fixture.registry.route(NEW_PACKAGE, Reply::body(zip(&[archive_file("main.tf", "")])));
+
+    let outcome = fixture.run(["diff"]).expect_code(0);
+
+    assert_has(&outcome.to_string(), &["not compared", "warning: cannot read"], &["is gone"]);
 }
 
 #[test]

@@ -180,6 +180,12 @@ fn missing_platform_is_reported_and_the_rest_is_written() {
     let lock_file = fixture.lock_file().unwrap();
     assert!(lock_file.contains(&block(&fixture, "acme/net", "1.0.0", "")));
     assert!(lock_file.contains(&fixture.registry.h1("acme/dns", "2.0.0", LINUX)));
+
+    // Nobody can add the platform, so only the run that writes the entry says so.
+    for command in ["lock", "check"] {
+        let again = fixture.run([command, "--platform", LINUX, "--platform", MACOS]).expect_code(0);
+        assert!(!again.stderr.contains("warning"), "{again}");
+    }
 }
 
 #[test]
@@ -554,8 +560,7 @@ fn commands_agree_on_which_missing_platforms_fail() {
     let expect = |command: &str, platforms: &[&str], code: i32| {
         let line = format!("{command} --platform {}", platforms.join(","));
         let outcome = fixture.cx.run(line.split(' ')).expect_code(code);
-        let is_silent =
-            code == 0 && command.starts_with("lock") && !outcome.stdout.contains("wrote");
+        let is_silent = code == 0 && ["lock --check", "verify --registry"].contains(&command);
         assert_eq!(outcome.to_string().contains(platforms[0]), !is_silent, "{line}: {outcome}");
     };
 

@@ -74,6 +74,11 @@ fn lost_output_is_named_in_the_unit_that_depends_on_it() {
           kept   = dependency.db.outputs.id
           caught = try(dependency.db.outputs.url, null)
           other  = dependency.other.outputs.url
+          mocked = dependency.off.outputs.url
+        }
+        dependency "off" {
+          config_path = "../db"
+          enabled     = false
         }
         dependency "db" {
           config_path  = "../db"
@@ -84,6 +89,16 @@ fn lost_output_is_named_in_the_unit_that_depends_on_it() {
     );
 
     assert_eq!(findings(&fixture, &["--root", "db"]), ["removed_output url app/terragrunt.hcl:2"]);
+
+    // The unit can supply the output itself.
+    let output = "output \"url\" { value = 2 }\n";
+    let generate = "generate \"url\" {\npath = \"url.tf\"\nif_exists = \"overwrite\"\n";
+    fixture.cx.write("db/terragrunt.hcl", unit(&format!("{generate}contents = {output:?}\n}}\n")));
+    assert_eq!(findings(&fixture, &["--root", "db"]), [""; 0]);
+
+    fixture.cx.write("db/terragrunt.hcl", unit(""));
+    fixture.cx.write("db/url.tf", output);
+    assert_eq!(findings(&fixture, &["--root", "db"]), [""; 0]);
 }
 
 #[test]
