@@ -61,7 +61,7 @@ pub async fn outdated(
     let roots = found.with_sources(context, UnlockedUnits::Skipped).await;
     let named =
         options.addresses.iter().map(|address| (address.clone(), UpgradeTarget::Compatible));
-    let targets = UpgradeTargets::new(named.collect());
+    let targets = UpgradeTargets { names_denials: true, ..UpgradeTargets::new(named.collect()) };
     let request = UpgradeRequest::preview(context, &roots, targets);
 
     let reporter = context.reporter();

@@ -234,7 +234,7 @@ pub(super) static TERRAGRUNT: BodySchema = BodySchema {
         evaluated(
             "dependency",
             1,
-            deferred(&[], NameFilter::Only(&["config_path", "skip_outputs"])),
+            deferred(&[], NameFilter::Only(&["config_path", "enabled", "skip_outputs"])),
         ),
         BlockSchema {
             is_label_optional: true,

@@ -23,6 +23,8 @@ pub struct UpgradeTargets {
     pub excepted: Vec<String>,
     pub default: UpgradeTarget,
     pub mode: UpgradeMode,
+    /// Whether to name a newer release that is denied, as `outdated` does.
+    pub names_denials: bool,
     /// For `--denied --major`: the denied dependencies that may leave their major version, each
     /// with the directory of its root module.
     pub major_steps: BTreeSet<(PathBuf, DependencyId)>,
@@ -36,6 +38,7 @@ impl UpgradeTargets {
             excepted: Vec::new(),
             default: UpgradeTarget::Compatible,
             mode: UpgradeMode::default(),
+            names_denials: false,
             major_steps: BTreeSet::new(),
         }
     }

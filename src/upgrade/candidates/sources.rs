@@ -247,7 +247,10 @@ impl<'p> ReleaseFilter<'p> {
 pub(super) async fn newest_releases(
     root: &ConfiguredRoot<'_>,
     dependency: &Dependency,
+    names_denials: bool,
 ) -> Result<NewestReleases, Diagnostic> {
+    // A denial explains why a named version fails.
+    let names_denials = names_denials || matches!(dependency.target, UpgradeTarget::Exactly(_));
     let policy = ReleaseFilter::new(root, dependency);
     let releases = &dependency.releases;
     let requirement = dependency.requirement();
@@ -257,19 +260,18 @@ pub(super) async fn newest_releases(
     let any = policy.newest(releases, &|release| Some(release) > policy.current).await?;
 
     Ok(NewestReleases {
-        allowed: selected_release(allowed, dependency)?,
-        stable: selected_release(stable, dependency)?,
+        allowed: selected_release(allowed, names_denials)?,
+        stable: selected_release(stable, names_denials)?,
         prerelease: any.newest().filter(|release| release.version.is_prerelease()).cloned(),
     })
 }
 
 fn selected_release(
     mut selection: VersionSelection<DependencyRelease>,
-    dependency: &Dependency,
+    names_denials: bool,
 ) -> Result<Option<DependencyRelease>, Diagnostic> {
-    // A denial that leaves a choice needs no word, unless it may be that of a named version. One of
-    // the current release has its own warning.
-    if selection.newest().is_some() && !matches!(dependency.target, UpgradeTarget::Exactly(_)) {
+    // A denial that leaves a choice needs no word. One of the current release has its own warning.
+    if selection.newest().is_some() && !names_denials {
         selection.rejected.retain(|blocked| !blocked.is_denied());
     }
 

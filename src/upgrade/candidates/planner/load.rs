@@ -109,7 +109,8 @@ impl UpgradePlanner<'_> {
 
         let lookups = stream::iter(wanted).map(|(plan, declared)| {
             let must_move = plan.forced.cause(&declared.dependency.id).is_some();
-            self.lookup.complete(plan.root, declared, must_move).boxed_local()
+            let names_denials = self.request.targets.names_denials;
+            self.lookup.complete(plan.root, declared, must_move, names_denials).boxed_local()
         });
         lookups.buffer_unordered(self.request.options.jobs).collect::<()>().await;
     }

@@ -28,6 +28,7 @@ impl ReleaseLists {
         root: &ConfiguredRoot<'_>,
         DeclaredDependency { dependency, git }: &mut DeclaredDependency,
         must_move: bool,
+        names_denials: bool,
     ) {
         if let (DependencyAddr::Provider(addr), None) = (&dependency.package, &dependency.current) {
             dependency.current = installed_provider(&root.module, addr, dependency);
@@ -50,7 +51,8 @@ impl ReleaseLists {
             return;
         }
 
-        if let Err(error) = self.add_releases(root, dependency, git.as_mut(), must_move).await {
+        let added = self.add_releases(root, dependency, git.as_mut(), must_move, names_denials);
+        if let Err(error) = added.await {
             dependency.releases = Rc::new([]);
             dependency.error = Some(error);
         }
@@ -67,6 +69,7 @@ impl ReleaseLists {
         dependency: &mut Dependency,
         mut git: Option<&mut DeclaredGitSource>,
         must_move: bool,
+        names_denials: bool,
     ) -> Result<(), Diagnostic> {
         let is_named = matches!(&dependency.target, UpgradeTarget::Exactly(version) if version.segment_count() >= 3);
         let must_leave = is_named || must_move;
@@ -108,7 +111,7 @@ impl ReleaseLists {
             }
         }
 
-        dependency.newest = newest_releases(root, dependency).await?;
+        dependency.newest = newest_releases(root, dependency, names_denials).await?;
         if let Some(denied) = dependency.denied_release() {
             let git = dependency.tag_source.as_ref();
             dependency.denial = denial(root, &dependency.package, git, denied).await?;

@@ -77,6 +77,11 @@ fn denied_version_is_never_selected() {
     assert_denial_reported(&outcome);
     assert!(!outcome.stdout.contains("2.1.0"), "{outcome}");
 
+    // `upgrade` names the denial only to explain why a named version fails.
+    assert_eq!(fixture.run(["upgrade"]).expect_code(0).stderr, "");
+    let named = fixture.run(["upgrade", &format!("{NET}@2.1.0")]);
+    assert!(named.code != 0 && named.stderr.contains(DENIED), "{named}");
+
     let outcome = fixture.mirror([NET]).expect_code(0);
     let line = format!("{NET} 2.1.0 is denied: deletes buckets\n");
     assert!(outcome.stdout.starts_with(&line) && !outcome.stderr.contains("warning"), "{outcome}");

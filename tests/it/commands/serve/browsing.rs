@@ -557,7 +557,9 @@ fn list_marks_a_deprecated_module_and_a_provider_names_its_signer() {
     let server = MirrorServer::start(&fixture.cx, "mirror");
 
     browser.open(&server.url);
-    assert_eq!(browser.text(".results .badge"), "signed\ndeprecated");
+    // The module has no index files, which the server may have noticed by now.
+    let badges = browser.text(".results .badge").replace("needs attention\n", "");
+    assert_eq!(badges, "signed\ndeprecated");
     browser.follow(".results a");
     assert_has(&browser.text("aside"), &["@example.test>"], &[]);
 
