@@ -14,15 +14,8 @@ from table import fastest_peer, format_range, format_ratio, read_medians, read_r
 PROJECT = pathlib.Path(__file__).resolve().parents[2]
 START, END = "<!-- results -->\n", "<!-- end of results -->\n"
 
-# How the README names a job that provender wins.
-GAINS = {
-    "Cold init": "a cold `init`",
-    "Restored cache": "`init` with a restored cache",
-    "Cold monorepo": "a monorepo's modules",
-    "Lock": "locking",
-    "Cold mirror": "a cold mirror",
-    "Repeated mirror": "an unchanged mirror",
-}
+# The README has the jobs of the chart, and these.
+TERRAFORM_JOBS: tuple[str, ...] = ("until init is done with terraform", "until init is done with terraform, restored cache")
 
 # The sentence below the chart if provender loses a job to a tool.
 REASONS = {
@@ -51,7 +44,8 @@ def main():
     replace_results(
         "README.md",
         [image("docs/images")],
-        [f"Speedup over the faster tool, with OpenTofu for `init`: {', '.join(list_gains(results, build))}.", describe_terraform(results, build)],
+        ["Compared with the faster of `tofu` and `terraform`; `init` is OpenTofu's unless the job says otherwise:"],
+        speedup_table(results, build),
         [*losses, "The network was simulated. [How this was measured](docs/reference/benchmarks.md)."],
     )
     replace_results(
@@ -80,18 +74,13 @@ def image(directory):
     return f"![The seconds of six jobs, for provender, tofu and terraform]({directory}/speed.svg)"
 
 
-def list_gains(results, build):
-    for job, (title, _) in JOBS.items():
+def speedup_table(results: dict[str, dict[str, list[float]]], build: str) -> list[str]:
+    lines = ["| job | times as fast |", "|---|---|"]
+    for job in (*JOBS, *TERRAFORM_JOBS):
         medians = results[job]
-        ratio = min(medians[peer][0] for peer in PEERS) / medians[build][0]
-        if ratio > 1:
-            yield f"{format_ratio(ratio)}× for {GAINS[title]}"
-
-
-def describe_terraform(results: dict[str, dict[str, list[float]]], build: str) -> str:
-    jobs = (results[f"until init is done with terraform{state}"] for state in ("", ", restored cache"))
-    cold, restored = (format_ratio(medians["terraform"][0] / medians[build][0]) for medians in jobs)
-    return f"If you run Terraform 1.16 or later, a cold `init` is {cold}× as fast as without `provender`, and one with a restored cache {restored}×."
+        fastest = min(medians[peer][0] for peer in PEERS if peer in medians)
+        lines.append(f"| {job} | {format_ratio(fastest / medians[build][0])} |")
+    return lines
 
 
 def explain_losses(results, build):
