@@ -24,7 +24,7 @@ use crate::eval::error::{EvalError, INEXACT_RESULT};
 use crate::eval::file_access::FileAccess;
 use crate::eval::functions;
 use crate::eval::types::Type;
-use crate::eval::unknown::{TextBuilder, Unknown, for_each_alternative};
+use crate::eval::unknown::{TextBuilder, UNKNOWN_KEY, Unknown, for_each_alternative};
 use crate::eval::value::{EvalResult, MAX_VALUE_BYTES, ObjectMap, SequenceKind, Value};
 
 /// The maximum depth of expressions and chains of locals.
@@ -51,6 +51,12 @@ pub(crate) trait ReferenceResolver {
     /// `path` select.
     fn call(&self, name: &str, _arguments: &[Value], _path: &[&str], _depth: usize) -> EvalResult {
         Err(EvalError::UnsupportedFunction { name: name.to_owned() })
+    }
+
+    /// Whether a member whose key cannot be computed gets a key that starts with [`UNKNOWN_KEY`]. It may
+    /// replace another member, so this only suits a search for what a value may contain.
+    fn allows_unknown_keys(&self) -> bool {
+        false
     }
 
     /// Receives the path of each call of `file` and `templatefile`, even if the call then fails.
@@ -210,12 +216,7 @@ impl<'e> Evaluator<'e> {
                 let items = items.iter().map(|item| self.eval_or_unknown(item, depth));
                 self.check_new_value(Value::tuple(items.collect::<Result<Vec<_>, _>>()?))
             }
-            Expression::Object(members) => {
-                let members = members.iter().map(|(key, value)| {
-                    Ok((self.eval_key(key, depth)?, self.eval_or_unknown(value, depth)?))
-                });
-                self.check_new_value(Value::object(members.collect::<Result<Vec<_>, EvalError>>()?))
-            }
+            Expression::Object(members) => self.check_new_value(self.eval_object(members, depth)?),
             Expression::For(for_expr) => self.check_new_value(self.eval_for(for_expr, depth)?),
             Expression::Name(name) => match self.bound(name) {
                 Some(value) => Ok(value.clone()),
@@ -272,6 +273,26 @@ impl<'e> Evaluator<'e> {
         self.limit.charge(left.size().bytes)?;
         self.limit.charge(right.size().bytes)?;
         self.apply(&[left, right], |operands| apply_binary(operator, &operands[0], &operands[1]))
+    }
+
+    fn eval_object(&self, members: &[(Expression, Expression)], depth: usize) -> EvalResult {
+        let mut unknown = None;
+        let mut pairs = Vec::new();
+        for (key, value) in members {
+            let key = match self.eval_key(key, depth) {
+                Err(reason) if self.references.allows_unknown_keys() => {
+                    unknown = Some(reason.truncate());
+                    format!("{UNKNOWN_KEY}{}", pairs.len()).into()
+                }
+                key => key?,
+            };
+            pairs.push((key, self.eval_or_unknown(value, depth)?));
+        }
+
+        Ok(match unknown {
+            Some(reason) => Unknown::Object { reason, members: pairs.into_iter().collect() }.into(),
+            None => Value::object(pairs),
+        })
     }
 
     /// Evaluates the key of a member. Its length is charged even if another member replaces this

@@ -9,7 +9,7 @@ use provender_foundation::hcl::parse_expression;
 
 use crate::eval::type_parser::parse_type_without_defaults;
 use crate::eval::types::Type;
-use crate::eval::unknown::Unknown;
+use crate::eval::unknown::{UNKNOWN_KEY, Unknown};
 use crate::eval::value::{ObjectMap, Value};
 
 /// The old and the new type of a variable.
@@ -77,7 +77,7 @@ impl AttributeChanges {
                 self.add_value(&format!("{path}[*]"), member, old_member, new_member);
             } else if !new_member.is_unknown() {
                 self.add_value(&format!("{path}.{key}"), member, old_member, new_member);
-            } else if !old_member.is_unknown() {
+            } else if !old_member.is_unknown() && !key.starts_with(UNKNOWN_KEY) {
                 self.discarded.insert(format!("{path}.{key}"));
             }
         }

@@ -16,6 +16,9 @@ use crate::eval::value::{
 /// The maximum number of alternatives that are followed. Each unknown condition doubles them.
 const MAX_ALTERNATIVES: usize = 64;
 
+/// The start of the keys that stand for those which cannot be computed.
+pub(super) const UNKNOWN_KEY: char = '\0';
+
 /// The approximate memory of a reason, whose texts are truncated.
 const REASON_BYTES: usize = 256;
 

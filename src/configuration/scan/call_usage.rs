@@ -142,6 +142,10 @@ impl ReferenceResolver for Locals {
         }
         Err(EvalError::not_static(root, path))
     }
+
+    fn allows_unknown_keys(&self) -> bool {
+        true
+    }
 }
 
 fn read_files(

@@ -28,6 +28,8 @@ fn attributes_of_a_call_are_compared_where_they_are_known() {
             &["discarded_attribute dbs[*].ssl"][..],
         ),
         ("{ a = { ssl = data.a.b.c, tier = data.a.b.d } }", &["discarded_attribute dbs[*].ssl"]),
+        ("{ (var.name) = { ssl = true, tier = \"x\" } }", &["discarded_attribute dbs[*].ssl"]),
+        ("{ a = { (var.name) = \"x\", ssl = true } }", &["discarded_attribute dbs[*].ssl"]),
         ("local.dbs", &["discarded_attribute dbs[*].ssl"]),
         ("{ a = { size = 1 } }", &["missing_attribute dbs[*].tier"]),
         ("{ ssl = { size = 1, tier = \"x\" } }", &[]),
