@@ -55,7 +55,7 @@ impl<'a> PackageLayout<'a> {
     /// Computes the layout without reading any content.
     pub(crate) fn from_archive(archive: &'a ZipReader, ty: &str) -> Result<Self, ArchiveError> {
         if archive.entries().is_empty() {
-            return Err(ArchiveError::Refused("the archive is empty".to_owned()));
+            return Err(ArchiveError::Empty);
         }
 
         let mut items =
@@ -63,16 +63,12 @@ impl<'a> PackageLayout<'a> {
         let files = mark_replaced(&mut items);
         let directories = collect_directories(&items, files.len())?;
         if let Some(path) = files.intersection(&directories).min() {
-            let path = display_name(path);
-            let message = format!("the archive has `{path}` both as a file and as a directory");
-            return Err(ArchiveError::Refused(message));
+            return Err(ArchiveError::Collision { path: display_name(path) });
         }
 
         let has_similar_names = has_similar_names(files.iter().chain(&directories).copied());
-        let Some(executable) = mark_plugin(&mut items, ty) else {
-            let message = format!("the archive has no executable named `terraform-provider-{ty}`");
-            return Err(ArchiveError::Refused(message));
-        };
+        let executable = mark_plugin(&mut items, ty)
+            .ok_or_else(|| ArchiveError::NoExecutable { ty: ty.to_owned() })?;
         Ok(Self { items, executable, has_similar_names })
     }
 

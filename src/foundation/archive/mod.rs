@@ -53,20 +53,42 @@ pub enum ArchiveError {
     DestinationNotEmpty { path: PathBuf },
     /// The file is not a zip archive, is truncated, or contradicts itself.
     #[error("the archive is not a valid zip file")]
-    InvalidZip { source: Box<dyn std::error::Error + Send + Sync> },
+    InvalidZip { path: PathBuf, source: Box<dyn std::error::Error + Send + Sync> },
     /// The tools could unpack other files from the archive than we do (promise 3).
     #[error("the archive is not a valid zip file")]
     AmbiguousZip(#[from] ZipAmbiguity),
-    /// The message for any other fault, such as a size limit or an encrypted entry.
-    #[error("{0}")]
-    Refused(String),
+    #[error("the archive is empty")]
+    Empty,
     /// The number of entries, including their parent directories, exceeds the limit.
     #[error("the archive has more than {limit} files and directories")]
     TooManyEntries { limit: u64 },
+    #[error("the entry names and comments of the archive exceed {limit} bytes in total")]
+    MetadataTooLarge { limit: usize },
+    #[error("the archive declares more than {limit} bytes of content")]
+    TooLarge { limit: u64 },
+    #[error("the content of entry `{entry}` overlaps that of another entry")]
+    Overlap { entry: String },
+    #[error("entry `{entry}` is encrypted")]
+    Encrypted { entry: String },
+    #[error("entry `{entry}` uses the unsupported compression method {method}")]
+    UnsupportedMethod { entry: String, method: u16 },
     #[error("the content of entry `{entry}` is damaged")]
     CorruptEntry { entry: String, source: io::Error },
+    #[error("entry `{entry}` declares {declared} bytes but has {}", describe_size(*got, *declared))]
+    SizeMismatch {
+        entry: String,
+        /// Bytes read. Reading stops one byte after the declared size.
+        got: u64,
+        declared: u64,
+    },
+    #[error("entry `{entry}` has CRC-32 {got:08x}, expected {declared:08x}")]
+    ChecksumMismatch { entry: String, got: u32, declared: u32 },
     #[error("the name of entry `{entry}` {problem}")]
     UnsafeName { entry: String, problem: UnsafePathReason },
+    #[error("the archive has `{path}` both as a file and as a directory")]
+    Collision { path: String },
+    #[error("the archive has no executable named `terraform-provider-{ty}`")]
+    NoExecutable { ty: String },
 }
 
 /// The rule that an archive breaks if programs may read different files from it.
@@ -102,13 +124,26 @@ impl Classify for ArchiveError {
             Self::AmbiguousZip(_) => ErrorKind::Verification
                 .hint("programs may unpack different files from this archive; ask its source to pack it again, for example with `zip -r`"),
             Self::InvalidZip { .. }
-            | Self::Refused(_)
+            | Self::Empty
             | Self::TooManyEntries { .. }
+            | Self::MetadataTooLarge { .. }
+            | Self::TooLarge { .. }
+            | Self::Overlap { .. }
+            | Self::Encrypted { .. }
+            | Self::UnsupportedMethod { .. }
             | Self::CorruptEntry { .. }
-            | Self::UnsafeName { .. } => ErrorKind::Verification
+            | Self::SizeMismatch { .. }
+            | Self::ChecksumMismatch { .. }
+            | Self::UnsafeName { .. }
+            | Self::Collision { .. }
+            | Self::NoExecutable { .. } => ErrorKind::Verification
                 .hint("do not use this package: it was published broken or damaged in storage; report it to its source"),
         }
     }
+}
+
+fn describe_size(got: u64, declared: u64) -> String {
+    if got > declared { "more".to_owned() } else { got.to_string() }
 }
 
 /// Escapes a name from an archive for messages and cuts it after 100 characters.

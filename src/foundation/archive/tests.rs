@@ -226,11 +226,6 @@ fn streaming_rejects_a_mismatched_tail_or_truncated_file() {
     }
 }
 
-#[track_caller]
-fn assert_refused(error: &ArchiveError, reason: &str) {
-    assert!(matches!(error, ArchiveError::Refused(message) if message.contains(reason)), "{error}");
-}
-
 fn name_problem(name: impl AsRef<[u8]>) -> Option<UnsafePathReason> {
     let error = TestArchive::from_entries(&[plugin(), entry(name, b"x")]).expect_rejection();
     if let ArchiveError::UnsafeName { problem, .. } = error { Some(problem) } else { None }
@@ -452,7 +447,7 @@ fn local_header_with_other_sizes_and_method_changes_nothing() {
 fn refuses_bomb_that_declares_less_than_it_holds() {
     let bomb = entry("bomb", &vec![0; 50 << 20]).deflated().with(|bomb| bomb.declared = 10);
     let error = TestArchive::from_entries(&[plugin(), bomb]).expect_rejection();
-    assert_refused(&error, "declares 10 bytes but has more");
+    assert!(matches!(error, ArchiveError::SizeMismatch { declared: 10, .. }), "{error}");
 }
 
 #[test]
@@ -462,7 +457,10 @@ fn refuses_bomb_that_declares_more_than_any_package() {
         huge().with(|bomb| bomb.name = name.into()).with(|bomb| bomb.local_name = name.into())
     });
 
-    assert_refused(&TestArchive::from_entries(&bombs).expect_rejection(), "bytes of content");
+    assert!(matches!(
+        TestArchive::from_entries(&bombs).expect_rejection(),
+        ArchiveError::TooLarge { .. }
+    ));
 }
 
 #[test]
@@ -470,13 +468,13 @@ fn refuses_bomb_of_overlapping_entries() {
     let overlapping = entry(PLUGIN, b"#!/bin/sh\n").with(|copy| copy.shared_offset = Some(0));
     let archive = TestArchive::from_entries(&[plugin(), overlapping]);
 
-    assert_refused(&archive.expect_rejection(), "overlaps");
-    assert_refused(&hash_zip(&archive.path()).unwrap_err(), "overlaps");
+    assert!(matches!(archive.expect_rejection(), ArchiveError::Overlap { .. }));
+    assert!(matches!(hash_zip(&archive.path()), Err(ArchiveError::Overlap { .. })));
 
     // Streaming finds the overlap as soon as the tail has arrived.
     let bytes = fs::read(archive.path()).unwrap();
     let error = read_streaming(&[], &bytes, bytes.len()).0.unwrap_err();
-    assert_refused(&error, "overlaps");
+    assert!(matches!(error, ArchiveError::Overlap { .. }), "{error}");
 }
 
 #[test]
@@ -484,7 +482,10 @@ fn rejects_too_many_entries_and_too_much_metadata() {
     let long = "n".repeat(1000);
     let names: Vec<RawEntry> =
         (0..9000).map(|number| entry(format!("{long}{number}"), b"")).collect();
-    assert_refused(&TestArchive::from_entries(&names).expect_rejection(), "names and comments");
+    assert!(matches!(
+        TestArchive::from_entries(&names).expect_rejection(),
+        ArchiveError::MetadataTooLarge { .. }
+    ));
 
     // The zip64 end record, which counts in 64 bits, precedes the usual one.
     let entries: Vec<RawEntry> = (0..100_001).map(|_| entry("a", b"")).collect();
@@ -521,12 +522,12 @@ fn parent_directories_count_toward_the_entry_limit() {
 fn rejects_content_that_does_not_match_its_checksum() {
     let error = TestArchive::from_entries(&[plugin(), entry("a", b"x").with(|file| file.crc ^= 1)])
         .expect_rejection();
-    assert_refused(&error, "has CRC-32");
+    assert!(matches!(error, ArchiveError::ChecksumMismatch { .. }));
 
     let short =
         TestArchive::from_entries(&[plugin(), entry("a", b"x").with(|file| file.declared = 2)])
             .expect_rejection();
-    assert_refused(&short, "declares 2 bytes but has 1");
+    assert!(matches!(short, ArchiveError::SizeMismatch { got: 1, declared: 2, .. }));
 
     let garbage = entry("a", b"\xff\xff\xff\xff").with(|file| file.method = 8);
     assert!(matches!(
@@ -539,10 +540,10 @@ fn rejects_content_that_does_not_match_its_checksum() {
 fn refuses_encrypted_content_and_rare_methods() {
     for flags in [1, 0x41] {
         let secret = entry("a", b"x").with(|file| file.flags = flags);
-        assert_refused(
-            &TestArchive::from_entries(&[plugin(), secret]).expect_rejection(),
-            "is encrypted",
-        );
+        assert!(matches!(
+            TestArchive::from_entries(&[plugin(), secret]).expect_rejection(),
+            ArchiveError::Encrypted { .. }
+        ));
     }
 
     for method in [1, 9, 12, 14, 93, 95, 99] {
@@ -551,7 +552,7 @@ fn refuses_encrypted_content_and_rare_methods() {
             entry("a", b"x").with(|file| file.method = method),
         ])
         .expect_rejection();
-        assert_refused(&error, "unsupported compression method");
+        assert!(matches!(error, ArchiveError::UnsupportedMethod { .. }), "{method}");
     }
 }
 
@@ -568,7 +569,7 @@ fn rejects_invalid_and_truncated_archives() {
         );
     }
 
-    assert_refused(&TestArchive::from_entries(&[]).expect_rejection(), "is empty");
+    assert!(matches!(TestArchive::from_entries(&[]).expect_rejection(), ArchiveError::Empty));
     let missing = unpack(Path::new("/no/such/file"), &ConfinedPath::new("/no/such/target"), "net")
         .unwrap_err();
     assert_eq!(missing.kind(), ErrorKind::Local);

@@ -59,10 +59,8 @@ impl ZipReader {
             |content: &mut dyn Read| copy_content(entry, content, writer, buffer, write_error);
         let (digest, got) = self.read_content(entry, copy)?;
         if got != entry.crc {
-            let name = entry.escaped_name();
-            let message =
-                format!("entry `{name}` has CRC-32 {got:08x}, expected {:08x}", entry.crc);
-            return Err(ArchiveError::Refused(message));
+            let (entry, declared) = (entry.escaped_name(), entry.crc);
+            return Err(ArchiveError::ChecksumMismatch { entry, got, declared });
         }
 
         Ok(digest)
@@ -141,9 +139,5 @@ fn check_size(entry: &ZipEntry, got: u64) -> Result<(), ArchiveError> {
     if got == declared {
         return Ok(());
     }
-
-    // Reading stops soon after the declared size, so a larger size is not known.
-    let got = if got > declared { "more".to_owned() } else { got.to_string() };
-    let name = entry.escaped_name();
-    Err(ArchiveError::Refused(format!("entry `{name}` declares {declared} bytes but has {got}")))
+    Err(ArchiveError::SizeMismatch { entry: entry.escaped_name(), got, declared })
 }

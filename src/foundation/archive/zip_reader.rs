@@ -29,7 +29,7 @@ use zip::unstable::read::ZipIterable;
 use zip::{CompressionMethod, HasZipMetadata as _};
 
 use crate::archive::archive_bytes::ArchiveBytes;
-use crate::archive::zip_records::{CentralHeader, DeclaredDirectory};
+use crate::archive::zip_records::{CentralHeader, DeclaredDirectory, EndRecordError};
 use crate::archive::{ArchiveError, ZipAmbiguity, display_name};
 use crate::fs::SafePath;
 
@@ -86,12 +86,10 @@ impl ZipEntry {
         let path = SafePath::from_entry(&name)
             .map_err(|problem| ArchiveError::UnsafeName { entry: entry(), problem })?;
         if record.encrypted() {
-            return Err(ArchiveError::Refused(format!("entry `{}` is encrypted", entry())));
+            return Err(ArchiveError::Encrypted { entry: entry() });
         }
         if ![CompressionMethod::STORE, CompressionMethod::DEFLATE].contains(&record.compression()) {
-            let message =
-                format!("entry `{}` uses the unsupported compression method {method}", entry());
-            return Err(ArchiveError::Refused(message));
+            return Err(ArchiveError::UnsupportedMethod { entry: entry(), method });
         }
 
         // The content of a directory would count for `h1:`, although no file gets it.
@@ -234,9 +232,7 @@ fn check_no_overlap(mut ranges: Vec<(u64, u64, &ZipEntry)>) -> Result<(), Archiv
 
     for ((_, previous_end, _), (start, _, entry)) in ranges.iter().zip(ranges.iter().skip(1)) {
         if previous_end > start {
-            let name = entry.escaped_name();
-            let message = format!("the content of entry `{name}` overlaps that of another entry");
-            return Err(ArchiveError::Refused(message));
+            return Err(ArchiveError::Overlap { entry: entry.escaped_name() });
         }
     }
     Ok(())
@@ -250,7 +246,10 @@ fn read_central_directory(
     let invalid = |error| classify_zip_error(path, error);
     let misplaced = || ArchiveError::from(ZipAmbiguity::MisplacedDirectory);
 
-    let declared = DeclaredDirectory::read(path, bytes)?;
+    let declared = DeclaredDirectory::read(bytes).map_err(|error| match error {
+        EndRecordError::Unreadable(error) => invalid(error),
+        EndRecordError::Ambiguous(ambiguity) => ambiguity.into(),
+    })?;
     if declared.entry_count > MAX_ENTRIES {
         return Err(ArchiveError::TooManyEntries { limit: MAX_ENTRIES });
     }
@@ -284,14 +283,10 @@ fn read_central_directory(
         entries.push(ZipEntry::new(record, header)?);
 
         if metadata_size > MAX_METADATA_SIZE {
-            return Err(ArchiveError::Refused(format!(
-                "the entry names and comments of the archive exceed {MAX_METADATA_SIZE} bytes in total"
-            )));
+            return Err(ArchiveError::MetadataTooLarge { limit: MAX_METADATA_SIZE });
         }
         if content_size > MAX_UNPACKED_SIZE {
-            let message =
-                format!("the archive declares more than {MAX_UNPACKED_SIZE} bytes of content");
-            return Err(ArchiveError::Refused(message));
+            return Err(ArchiveError::TooLarge { limit: MAX_UNPACKED_SIZE });
         }
     }
 
@@ -304,12 +299,13 @@ fn read_central_directory(
 }
 
 /// Separates errors of the operating system from errors in the archive.
-pub(super) fn classify_zip_error(path: &Path, error: ZipError) -> ArchiveError {
-    let ZipError::Io(source) = error else {
-        return ArchiveError::InvalidZip { source: error.into() };
-    };
-    match source.raw_os_error() {
-        Some(_) => ArchiveError::Read { path: path.to_owned(), source },
-        None => ArchiveError::InvalidZip { source: source.into() },
+fn classify_zip_error(path: &Path, error: ZipError) -> ArchiveError {
+    let path = path.to_owned();
+    if let ZipError::Io(source) = error {
+        return match source.raw_os_error() {
+            Some(_) => ArchiveError::Read { path, source },
+            None => ArchiveError::InvalidZip { path, source: source.into() },
+        };
     }
+    ArchiveError::InvalidZip { path, source: error.into() }
 }

@@ -8,7 +8,6 @@
 //! The section numbers are those of PKWARE's APPNOTE.TXT.
 
 use std::io::{self, Read};
-use std::path::Path;
 
 use zip::read::ZipFileEntry;
 use zip::result::ZipError;
@@ -18,8 +17,7 @@ use zip::unstable::format::blocks::{
 };
 
 use crate::archive::archive_bytes::ArchiveBytes;
-use crate::archive::zip_reader::classify_zip_error;
-use crate::archive::{ArchiveError, ZipAmbiguity, display_name};
+use crate::archive::{ZipAmbiguity, display_name};
 
 const END_SIGNATURE: &[u8] = b"PK\x05\x06";
 const ZIP64_END_SIGNATURE: &[u8] = b"PK\x06\x06";
@@ -35,6 +33,21 @@ const ZIP64_END_SIZE: u64 = 56;
 /// other. The last is the tools' limit. The others are within the tail that a download fetches
 /// first, so that they need not wait for the whole file.
 const SEARCH_SIZES: [u64; 3] = [1 << 10, 32 << 10, 65 << 10];
+
+/// Why the end records of an archive cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum EndRecordError {
+    #[error(transparent)]
+    Unreadable(#[from] ZipError),
+    #[error(transparent)]
+    Ambiguous(#[from] ZipAmbiguity),
+}
+
+impl From<io::Error> for EndRecordError {
+    fn from(error: io::Error) -> Self {
+        Self::Unreadable(error.into())
+    }
+}
 
 /// The central directory as the last end record describes it. Offsets are from the file's start.
 pub(super) struct DeclaredDirectory {
@@ -53,13 +66,12 @@ const PLACEHOLDERS: EndValues = [0xffff, 0xffff, 0xffff, 0xffff, 0xffff_ffff, 0x
 
 impl DeclaredDirectory {
     /// Reads the end records, and checks them against each other and against their position.
-    pub(super) fn read(path: &Path, bytes: &ArchiveBytes) -> Result<Self, ArchiveError> {
-        let invalid = |error| classify_zip_error(path, error);
-        let mut end = find_last_end_record(bytes).map_err(invalid)?;
-        let mut values = read_plain_end(bytes.reader(end)).map_err(invalid)?;
-        if let Some(position) = find_zip64_end(path, bytes, end)? {
-            let zip64 = read_zip64_end(bytes.reader(position)).map_err(invalid)?;
-            let zip64 = zip64.ok_or(ZipAmbiguity::LocatorOffset)?;
+    pub(super) fn read(bytes: &ArchiveBytes) -> Result<Self, EndRecordError> {
+        let mut end = find_last_end_record(bytes)?;
+        let mut values = read_plain_end(bytes.reader(end))?;
+
+        if let Some(position) = find_zip64_end(bytes, end)? {
+            let zip64 = read_zip64_end(bytes.reader(position))?;
             check_zip64_end(values, zip64)?;
             end = position;
             values = zip64;
@@ -105,17 +117,13 @@ fn read_plain_end(mut reader: impl Read) -> Result<EndValues, ZipError> {
     ])
 }
 
-/// The offset of the zip64 end record, if a locator precedes the plain one at `end` (4.3.15).
-fn find_zip64_end(
-    path: &Path,
-    bytes: &ArchiveBytes,
-    end: u64,
-) -> Result<Option<u64>, ArchiveError> {
-    let Some(position) = end.checked_sub(LOCATOR_SIZE) else { return Ok(None) };
+/// The offset of the zip64 end record, if a locator precedes the plain one at `plain_end` (4.3.15).
+fn find_zip64_end(bytes: &ArchiveBytes, plain_end: u64) -> Result<Option<u64>, EndRecordError> {
+    let Some(position) = plain_end.checked_sub(LOCATOR_SIZE) else { return Ok(None) };
     let locator = match Zip64CentralDirectoryEndLocator::parse(&mut bytes.reader(position)) {
         Ok(locator) => locator,
         Err(ZipError::InvalidArchive(_)) => return Ok(None),
-        Err(error) => return Err(classify_zip_error(path, error)),
+        Err(error) => return Err(error.into()),
     };
 
     // The tools ignore a locator with other disk numbers, whereas the crate may follow it.
@@ -130,24 +138,23 @@ fn find_zip64_end(
     Ok(Some(record))
 }
 
-/// Reads a zip64 end record, for which the crate has no public parser. `None` if something else is
-/// there.
-fn read_zip64_end(mut reader: impl Read) -> Result<Option<EndValues>, ZipError> {
+/// Reads a zip64 end record, for which the crate has no public parser.
+fn read_zip64_end(mut reader: impl Read) -> Result<EndValues, EndRecordError> {
     // The signature, the record's size and two version numbers.
     let mut head = [0; 16];
     reader.read_exact(&mut head)?;
     if !head.starts_with(ZIP64_END_SIGNATURE) {
-        return Ok(None);
+        return Err(ZipAmbiguity::LocatorOffset.into());
     }
 
-    Ok(Some([
+    Ok([
         reader.read_u32_le()?.into(),
         reader.read_u32_le()?.into(),
         reader.read_u64_le()?,
         reader.read_u64_le()?,
         reader.read_u64_le()?,
         reader.read_u64_le()?,
-    ]))
+    ])
 }
 
 /// Checks that a reader gets the same values whether or not it uses the `zip64` record.

@@ -48,15 +48,25 @@ pub enum ModuleArchiveError {
     Corrupt { format: ModuleFormat, source: io::Error },
     #[error(transparent)]
     Zip(#[from] ArchiveError),
-    /// The package has no files, too many, or an unsafe entry. Holds the message.
-    #[error("{0}")]
-    Refused(String),
+    #[error("the package has no files")]
+    Empty,
+    #[error("the name of entry `{entry}` {problem}")]
+    InvalidName {
+        entry: String,
+        /// Completes the sentence "the name of entry `x` …".
+        problem: String,
+    },
+    #[error("entry `{entry}` is not a file, directory or link")]
+    UnsupportedEntryType { entry: String },
     #[error("the archive has an extended header that is too large or not supported")]
     UnsupportedExtendedHeader,
     #[error("the archive has a header that programs read in different ways")]
     AmbiguousHeader,
     #[error("the package has more than {limit} bytes")]
     TooLarge { limit: u64 },
+    /// The number of entries, including their parent directories, exceeds the limit.
+    #[error("the package has more than {limit} files and directories")]
+    TooManyEntries { limit: usize },
 }
 
 impl Classify for ModuleArchiveError {
@@ -68,9 +78,12 @@ impl Classify for ModuleArchiveError {
                 "if the archive has a format other than `{format}`, add `?archive=FORMAT` to the module source"
             )),
             Self::AmbiguousHeader => ErrorKind::Verification.hint("if this is your module, pack it again with `tar` or `git archive`"),
-            Self::Refused(_) | Self::UnsupportedExtendedHeader | Self::TooLarge { .. } => {
-                ErrorKind::Verification.into()
-            }
+            Self::Empty
+            | Self::InvalidName { .. }
+            | Self::UnsupportedEntryType { .. }
+            | Self::UnsupportedExtendedHeader
+            | Self::TooLarge { .. }
+            | Self::TooManyEntries { .. } => ErrorKind::Verification.into(),
         }
     }
 }

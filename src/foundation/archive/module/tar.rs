@@ -138,8 +138,7 @@ impl TarUnpacker<'_, '_> {
         if is_file || kind.is_symlink() || kind.is_hard_link() {
             return self.writer.write_file(&name, mode, &mut entry, corrupt);
         }
-        let message = format!("entry `{}` is not a file, directory or link", display_name(&name));
-        Err(ModuleArchiveError::Refused(message))
+        Err(ModuleArchiveError::UnsupportedEntryType { entry: display_name(&name) })
     }
 
     fn read_long_name<R: Read>(

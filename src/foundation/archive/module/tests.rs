@@ -58,10 +58,6 @@ fn unpack_tar_gz(
     unpack_bytes(&gzip(&build_tar(entries)), ModuleFormat::TarGz)
 }
 
-fn is_refused(error: &ModuleArchiveError, reason: &str) -> bool {
-    matches!(error, ModuleArchiveError::Refused(message) if message.contains(reason))
-}
-
 const FILE: tar::EntryType = tar::EntryType::Regular;
 
 #[cfg(unix)]
@@ -109,7 +105,7 @@ fn aliases_of_dot_git_are_rejected() {
         ".git::$INDEX_ALLOCATION/config",
     ] {
         let result = unpack_tar_gz(&[(name, FILE, 0o644, b"x")]);
-        assert!(is_refused(&result.unwrap_err(), "the name of entry"), "{name}");
+        assert!(matches!(result, Err(ModuleArchiveError::InvalidName { .. })), "{name}");
     }
 }
 
@@ -119,7 +115,7 @@ fn dot_git_between_backslashes_is_not_unpacked() {
     match unpack_tar_gz(&[("main.tf", FILE, 0o644, b"x"), ("a\\.git\\main.tf", FILE, 0o644, b"x")])
     {
         Ok(dir) => assert!(cfg!(windows) && !dir.path().join("out/a/.git").exists()),
-        Err(error) => assert!(is_refused(&error, "the name of entry"), "{error}"),
+        Err(error) => assert!(matches!(error, ModuleArchiveError::InvalidName { .. }), "{error}"),
     }
 }
 
@@ -128,7 +124,7 @@ fn dot_git_is_skipped() {
     let names = [".git/config", "a/.git", "./.git"];
     let mut entries: Vec<_> = names.iter().map(|&name| (name, FILE, 0o644, &b"x"[..])).collect();
     entries.push((".git/", tar::EntryType::Directory, 0o755, b""));
-    assert!(is_refused(&unpack_tar_gz(&entries).unwrap_err(), "has no files"));
+    assert!(matches!(unpack_tar_gz(&entries), Err(ModuleArchiveError::Empty)));
 
     for name in [".gitignore", ".github/x", "x.git/y", "git/y", "git~10"] {
         entries.push((name, FILE, 0o644, b"x"));
@@ -163,7 +159,7 @@ fn parent_directories_count_toward_the_entry_limit() {
     let entries: Vec<_> = names.iter().map(|name| (name.as_str(), FILE, 0o644, &b""[..])).collect();
 
     let error = unpack_tar_gz(&entries).unwrap_err();
-    assert!(is_refused(&error, "files and directories"), "{error}");
+    assert!(matches!(error, ModuleArchiveError::TooManyEntries { .. }), "{error}");
     unpack_tar_gz(&entries[..2]).unwrap();
 }
 
@@ -178,14 +174,14 @@ fn links_become_files_and_nothing_is_written_through_them() {
 
     let through =
         unpack_tar_gz(&[("l", tar::EntryType::Symlink, 0o777, b""), ("l/evil", FILE, 0o644, b"x")]);
-    assert!(is_refused(&through.unwrap_err(), "the name of entry"));
+    assert!(matches!(through, Err(ModuleArchiveError::InvalidName { .. })));
 }
 
 #[test]
 fn rejects_path_traversal() {
     for name in ["../evil", "a/../../evil", "..\\evil", "a/..", "/../x"] {
         let error = unpack_tar_gz(&[(name, FILE, 0o644, b"x")]).unwrap_err();
-        assert!(is_refused(&error, "the name of entry"), "{name}: {error}");
+        assert!(matches!(error, ModuleArchiveError::InvalidName { .. }), "{name}: {error}");
     }
 
     let dir = unpack_tar_gz(&[("/abs/f", FILE, 0o644, b"x"), ("a..b", FILE, 0o644, b"x")]).unwrap();
@@ -199,7 +195,7 @@ fn refuses_a_name_that_is_a_file_and_a_directory() {
         [("a/b", FILE, 0o644, b"x"), ("a", FILE, 0o644, b"x")],
     ] {
         let error = unpack_tar_gz(&entries).unwrap_err();
-        assert!(is_refused(&error, "the name of entry"), "{error}");
+        assert!(matches!(error, ModuleArchiveError::InvalidName { .. }), "{error}");
     }
 }
 
@@ -207,7 +203,10 @@ fn refuses_a_name_that_is_a_file_and_a_directory() {
 fn rejects_empty_names_and_line_feeds() {
     for name in ["a\nb", ".", "/."] {
         let entry = (name, tar::EntryType::Continuous, 0o644, &b"x"[..]);
-        assert!(is_refused(&unpack_tar_gz(&[entry]).unwrap_err(), "the name of entry"), "{name:?}");
+        assert!(
+            matches!(unpack_tar_gz(&[entry]), Err(ModuleArchiveError::InvalidName { .. })),
+            "{name:?}"
+        );
     }
 }
 
@@ -229,7 +228,7 @@ fn refuses_devices_pipes_and_sparse_files() {
         tar::EntryType::GNUSparse,
     ] {
         let result = unpack_tar_gz(&[("x", kind, 0o644, b"")]);
-        assert!(is_refused(&result.unwrap_err(), "is not a file, directory or link"), "{kind:?}");
+        assert!(matches!(result, Err(ModuleArchiveError::UnsupportedEntryType { .. })), "{kind:?}");
     }
 }
 
@@ -245,7 +244,7 @@ fn refuses_bombs_of_bytes_entries_and_headers() {
 
     let many = vec![("a", FILE, 0o644, &b""[..]); 101];
     let error = unpack_tar_gz(&many).unwrap_err();
-    assert!(is_refused(&error, "files and directories"), "{error}");
+    assert!(matches!(error, ModuleArchiveError::TooManyEntries { .. }), "{error}");
 
     let name = vec![b'a'; 100 << 10];
     let error = unpack_tar_gz(&[("x", tar::EntryType::GNULongName, 0o644, &name)]).unwrap_err();
@@ -333,14 +332,17 @@ fn refuses_headers_that_programs_read_in_different_ways() {
 #[test]
 fn an_archive_without_files_or_of_another_format_is_refused() {
     let empty = unpack_tar_gz(&[("d/", tar::EntryType::Directory, 0o755, b"")]);
-    assert!(is_refused(&empty.unwrap_err(), "has no files"));
+    assert!(matches!(empty, Err(ModuleArchiveError::Empty)));
 
     for format in [ModuleFormat::TarGz, ModuleFormat::TarBz2, ModuleFormat::TarXz] {
         let error = unpack_bytes(b"PK\x03\x04 and so on", format).unwrap_err();
         assert!(matches!(error, ModuleArchiveError::Corrupt { .. }), "{error}");
     }
 
-    assert!(matches!(unpack_bytes(b"no zip", ModuleFormat::Zip), Err(ModuleArchiveError::Zip(_))));
+    assert!(matches!(
+        unpack_bytes(b"no zip", ModuleFormat::Zip),
+        Err(ModuleArchiveError::Zip { .. })
+    ));
 }
 
 #[test]

@@ -46,8 +46,7 @@ impl<'d> ModuleWriter<'d> {
         self.entries += 1;
         if self.entries > self.limits.entries {
             let limit = self.limits.entries;
-            let message = format!("the package has more than {limit} files and directories");
-            return Err(ModuleArchiveError::Refused(message));
+            return Err(ModuleArchiveError::TooManyEntries { limit });
         }
         Ok(())
     }
@@ -148,10 +147,10 @@ impl<'d> ModuleWriter<'d> {
 
     /// Ends the package, after its last entry.
     ///
-    /// Fails if no file was created.
+    /// Fails with [`ModuleArchiveError::Empty`] if no file was created.
     pub fn finish(self) -> Result<(), ModuleArchiveError> {
         if self.files.is_empty() {
-            return Err(ModuleArchiveError::Refused("the package has no files".to_owned()));
+            return Err(ModuleArchiveError::Empty);
         }
         for (path, mode) in self.files {
             set_permission_bits(&path, mode);
@@ -177,7 +176,7 @@ impl<'d> ModuleWriter<'d> {
 }
 
 fn invalid_name(name: &[u8], problem: impl Display) -> ModuleArchiveError {
-    ModuleArchiveError::Refused(format!("the name of entry `{}` {problem}", display_name(name)))
+    ModuleArchiveError::InvalidName { entry: display_name(name), problem: problem.to_string() }
 }
 
 /// Converts an error from creating the entry `name`. Only this process writes to the directory, so
