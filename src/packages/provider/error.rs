@@ -7,6 +7,7 @@ use provender_protocols::http::HttpError;
 
 use crate::cache::CacheError;
 use crate::provider::source::SourceError;
+use crate::provider::verify::AuthenticationError;
 
 /// Why a provider package could not be obtained, verified or stored.
 #[derive(Debug, thiserror::Error)]
@@ -57,6 +58,12 @@ impl PackageError {
 impl From<DiskError> for PackageError {
     fn from(error: DiskError) -> Self {
         Self::Disk(error.into())
+    }
+}
+
+impl From<AuthenticationError> for PackageError {
+    fn from(error: AuthenticationError) -> Self {
+        Self::Other(error.into())
     }
 }
 

@@ -19,7 +19,8 @@
 
 use std::sync::OnceLock;
 
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt};
+use provender_foundation::archive::ArchiveError;
+use provender_foundation::diagnostic::{Classification, Classify, ErrorKind};
 use provender_foundation::hash::{HashScheme, PackageHash, Sha256Digest};
 use provender_protocols::signature::{ShasumsError, Verdict, VerifiedChecksums};
 
@@ -66,16 +67,63 @@ pub enum ReportedEntry<'a> {
     },
 }
 
-/// The error for an archive that does not match the checksums of its source.
-fn mismatch(message: String) -> Diagnostic {
-    let hint = "a proxy or artifact store may have changed the package; if the error persists, report it to the operator of the source";
-    ErrorKind::Verification.error(message).hint(hint)
+/// A package does not match the checksums of its source, or these contradict each other.
+#[derive(Debug, thiserror::Error)]
+pub enum AuthenticationError {
+    #[error("`packages` in the registry's response lacks this platform")]
+    PlatformNotReported,
+    #[error("the registry reports a size of {0} bytes")]
+    ReportedSize(i64),
+    #[error("the archive has {got} bytes, but the registry reports {expected}")]
+    Size { got: u64, expected: u64 },
+    #[error("`packages` in the registry's response has no `zh:` hash for this platform")]
+    NoReportedHash,
+    /// A `zh:` hash in `packages` contradicts `shasum`.
+    #[error(
+        "the registry contradicts itself: `packages` has `{reported}`, `shasum` is `{announced}`"
+    )]
+    ReportedHash {
+        reported: PackageHash,
+        /// The hash made from `shasum`.
+        announced: PackageHash,
+    },
+    #[error(transparent)]
+    NotListed(#[from] ShasumsError),
+    #[error("the SHA256SUMS document lists `{listed}`, but the registry reports `{announced}`")]
+    ChecksumsDisagree { listed: Sha256Digest, announced: Sha256Digest },
+    #[error("the archive has SHA-256 `{got}`, expected `{expected}`")]
+    Digest { got: Sha256Digest, expected: Sha256Digest },
+    #[error("the mirror lists only hashes of unknown schemes: {}", format_hashes(.0))]
+    NoKnownScheme(Vec<PackageHash>),
+    #[error(
+        "the archive has {}, but the mirror lists {}",
+        format_hashes(got),
+        format_hashes(expected)
+    )]
+    NoMatchingHash { got: Vec<PackageHash>, expected: Vec<PackageHash> },
+    #[error("the archive cannot be hashed")]
+    Archive(#[source] ArchiveError),
 }
 
-/// The error for a source whose checksums are incomplete, or contradict each other.
-fn contradiction(message: impl Into<String>) -> Diagnostic {
-    let hint = "the source contradicts itself; report this to its operator";
-    ErrorKind::Verification.error(message).hint(hint)
+impl Classify for AuthenticationError {
+    fn classify(&self) -> Classification {
+        match self {
+            Self::Archive(error) => error.classify(),
+            Self::NotListed(error) => error.classify(),
+            Self::Size { .. } | Self::Digest { .. } | Self::NoMatchingHash { .. } => {
+                ErrorKind::Verification.hint(
+                    "a proxy or artifact store may have changed the package; if the error persists, report it to the operator of the source",
+                )
+            }
+            Self::PlatformNotReported
+            | Self::ReportedSize(_)
+            | Self::NoReportedHash
+            | Self::ReportedHash { .. }
+            | Self::ChecksumsDisagree { .. }
+            | Self::NoKnownScheme(_) => ErrorKind::Verification
+                .hint("the source contradicts itself; report this to its operator"),
+        }
+    }
 }
 
 /// Checks a package against all checksums and sizes from its source. Blocks if an `h1:` hash has to
@@ -86,7 +134,7 @@ fn contradiction(message: impl Into<String>) -> Diagnostic {
 pub fn authenticate(
     package: UnverifiedPackage,
     expectation: PackageExpectation<'_>,
-) -> Result<VerifiedPackage, Diagnostic> {
+) -> Result<VerifiedPackage, AuthenticationError> {
     authenticate_with_h1(package, expectation, OnceLock::new())
 }
 
@@ -95,7 +143,7 @@ pub(crate) fn authenticate_with_h1(
     package: UnverifiedPackage,
     expectation: PackageExpectation<'_>,
     h1_zip: OnceLock<PackageHash>,
-) -> Result<VerifiedPackage, Diagnostic> {
+) -> Result<VerifiedPackage, AuthenticationError> {
     let outcome = match expectation {
         PackageExpectation::Registry(registry) => check_registry(&package, &registry),
         PackageExpectation::Mirror(hashes) => check_mirror(&package, hashes, &h1_zip),
@@ -107,62 +155,57 @@ pub(crate) fn authenticate_with_h1(
 impl RegistryExpectation<'_> {
     /// Checks that the registry's metadata is consistent, and returns the verdict for an archive
     /// that matches it. Does not need the archive.
-    pub fn verdict(&self) -> Result<Verdict, Diagnostic> {
+    pub fn verdict(&self) -> Result<Verdict, AuthenticationError> {
         let announced = self.announced;
         self.reported_size()?;
         check_reported(self.reported, announced)?;
 
         let listed = self.listed.clone()?;
         if listed != announced {
-            return Err(contradiction(format!(
-                "the SHA256SUMS document lists `{listed}`, but the registry reports `{announced}`"
-            )));
+            return Err(AuthenticationError::ChecksumsDisagree { listed, announced });
         }
 
         Ok(self.shasums.verdict())
     }
 
-    fn reported_size(&self) -> Result<Option<u64>, Diagnostic> {
+    fn reported_size(&self) -> Result<Option<u64>, AuthenticationError> {
         let size = match self.reported {
             ReportedEntry::Nothing => return Ok(None),
-            ReportedEntry::OtherPlatforms => {
-                return Err(contradiction(
-                    "`packages` in the registry's response lacks this platform",
-                ));
-            }
+            ReportedEntry::OtherPlatforms => return Err(AuthenticationError::PlatformNotReported),
             ReportedEntry::Package { size, .. } => size,
         };
 
         let positive = u64::try_from(size).ok().filter(|size| *size > 0);
-        let invalid = || contradiction(format!("the registry reports a size of {size} bytes"));
-        positive.map(Some).ok_or_else(invalid)
+        positive.map(Some).ok_or(AuthenticationError::ReportedSize(size))
     }
 }
 
 fn check_registry(
     package: &UnverifiedPackage,
     registry: &RegistryExpectation<'_>,
-) -> Result<Verdict, Diagnostic> {
+) -> Result<Verdict, AuthenticationError> {
     let verdict = registry.verdict()?;
 
-    let UnverifiedPackage { size, digest, .. } = *package;
     if let Some(expected) = registry.reported_size()?
-        && size != expected
+        && package.size != expected
     {
-        let message = format!("the archive has {size} bytes, but the registry reports {expected}");
-        return Err(mismatch(message));
+        return Err(AuthenticationError::Size { got: package.size, expected });
     }
-
-    let expected = registry.announced;
-    if digest != expected {
-        return Err(mismatch(format!("the archive has SHA-256 `{digest}`, expected `{expected}`")));
+    if package.digest != registry.announced {
+        return Err(AuthenticationError::Digest {
+            got: package.digest,
+            expected: registry.announced,
+        });
     }
 
     Ok(verdict)
 }
 
 /// Checks `packages` (facts/providers 2.12). Like `tofu`, this does not compare a reported `h1:`.
-fn check_reported(reported: ReportedEntry<'_>, announced: Sha256Digest) -> Result<(), Diagnostic> {
+fn check_reported(
+    reported: ReportedEntry<'_>,
+    announced: Sha256Digest,
+) -> Result<(), AuthenticationError> {
     let ReportedEntry::Package { hashes, .. } = reported else {
         return Ok(());
     };
@@ -170,14 +213,13 @@ fn check_reported(reported: ReportedEntry<'_>, announced: Sha256Digest) -> Resul
     let announced = PackageHash::zh(announced);
     let mut zh_hashes = hashes.iter().filter(|hash| hash.scheme() == HashScheme::Zh).peekable();
     if zh_hashes.peek().is_none() {
-        let message = "`packages` in the registry's response has no `zh:` hash for this platform";
-        return Err(contradiction(message));
+        return Err(AuthenticationError::NoReportedHash);
     }
 
     match zh_hashes.find(|hash| **hash != announced) {
-        Some(reported) => Err(contradiction(format!(
-            "the registry contradicts itself: `packages` has `{reported}`, `shasum` is `{announced}`"
-        ))),
+        Some(reported) => {
+            Err(AuthenticationError::ReportedHash { reported: reported.clone(), announced })
+        }
         None => Ok(()),
     }
 }
@@ -188,7 +230,7 @@ fn check_mirror(
     package: &UnverifiedPackage,
     hashes: &[PackageHash],
     h1_zip: &OnceLock<PackageHash>,
-) -> Result<Verdict, Diagnostic> {
+) -> Result<Verdict, AuthenticationError> {
     // The tools do not check a package whose mirror lists no hashes (facts/providers 8.7).
     if hashes.is_empty() {
         return Ok(Verdict::Unauthenticated);
@@ -197,24 +239,21 @@ fn check_mirror(
     // Hashes that can never match must not pass for a check (facts/providers 4.1).
     let has_scheme = |scheme| hashes.iter().any(|hash| hash.scheme() == scheme);
     if !has_scheme(HashScheme::Zh) && !has_scheme(HashScheme::H1) {
-        let listed = format_hashes(hashes);
-        let message = format!("the mirror lists only hashes of unknown schemes: {listed}");
-        return Err(contradiction(message));
+        return Err(AuthenticationError::NoKnownScheme(hashes.to_vec()));
     }
 
     // The `zh:` hash is already known, whereas `h1:` takes a pass over all files in the archive.
     let mut got = vec![PackageHash::zh(package.digest)];
     if !hashes.contains(&got[0]) && has_scheme(HashScheme::H1) {
-        let h1 = get_or_compute_h1(h1_zip, &package.path);
-        got.push(h1.context("the archive cannot be hashed")?.clone());
+        got.push(
+            get_or_compute_h1(h1_zip, &package.path).map_err(AuthenticationError::Archive)?.clone(),
+        );
     }
 
     if got.iter().any(|hash| hashes.contains(hash)) {
         return Ok(Verdict::Checksum);
     }
-    let got = format_hashes(&got);
-    let listed = format_hashes(hashes);
-    Err(mismatch(format!("the archive has {got}, but the mirror lists {listed}")))
+    Err(AuthenticationError::NoMatchingHash { got, expected: hashes.to_vec() })
 }
 
 /// Formats hashes for a message. Escapes them, since a mirror's hashes are untrusted text.

@@ -19,12 +19,14 @@ use std::time::SystemTime;
 use serde::{Deserialize, Serialize};
 
 use provender_foundation::address::PackageId;
-use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::{self, DiskError, FileFingerprint, TempFile};
+use provender_foundation::fs;
+use provender_foundation::fs::{DiskError, FileFingerprint, TempFile};
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_protocols::signature::Verdict;
 
-use crate::provider::verify::authenticate::{PackageExpectation, authenticate_with_h1};
+use crate::provider::verify::authenticate::{
+    AuthenticationError, PackageExpectation, authenticate_with_h1,
+};
 use crate::provider::verify::published_hashes::{PublishedHashes, TrustSource};
 use crate::provider::verify::verified::{ContentHashes, UnverifiedPackage, VerifiedPackage};
 
@@ -178,7 +180,7 @@ impl IntactArchive {
         self,
         id: &PackageId,
         expectation: PackageExpectation<'_>,
-    ) -> Result<VerifiedPackage, Diagnostic> {
+    ) -> Result<VerifiedPackage, AuthenticationError> {
         let (package, hashes) = self.into_package(id);
         let package = authenticate_with_h1(package, expectation, h1_cell(hashes.as_ref()))?;
         Ok(package.with_content_hashes(hashes))

@@ -14,7 +14,9 @@ mod unpacked;
 mod verified;
 
 pub(crate) use authenticate::authenticate_with_h1;
-pub use authenticate::{PackageExpectation, RegistryExpectation, ReportedEntry, authenticate};
+pub use authenticate::{
+    AuthenticationError, PackageExpectation, RegistryExpectation, ReportedEntry, authenticate,
+};
 pub(crate) use cached_archive::{
     CachedArchive, CachedVerification, CheckLevel, IntactArchive, unix_seconds,
 };

@@ -44,7 +44,7 @@ fn hash(text: &str) -> PackageHash {
 
 fn authenticate_from_registry(
     change: impl FnOnce(&mut RegistryExpectation<'_>),
-) -> Result<VerifiedPackage, Diagnostic> {
+) -> Result<VerifiedPackage, AuthenticationError> {
     let shasums = unsigned_checksums();
     let mut expectation = RegistryExpectation {
         shasums: &shasums,
@@ -57,29 +57,24 @@ fn authenticate_from_registry(
     authenticate(missing_package(), PackageExpectation::Registry(expectation))
 }
 
-#[track_caller]
-fn assert_refused<T: std::fmt::Debug>(result: Result<T, Diagnostic>, expected: &str) {
-    let error = result.unwrap_err();
-    assert_eq!(error.kind(), ErrorKind::Verification);
-    assert!(error.to_string().contains(expected), "{error}");
-}
-
 #[test]
 fn registry_package_needs_document_metadata_and_archive_to_agree() {
     assert_eq!(*authenticate_from_registry(|_| {}).unwrap().verdict(), Verdict::Checksum);
 
     let unlisted = authenticate_from_registry(|expected| expected.listed = &UNLISTED);
-    assert_refused(unlisted, "does not list");
+    assert!(matches!(unlisted, Err(AuthenticationError::NotListed(_))));
 
-    let disagreeing =
+    let contradiction =
         authenticate_from_registry(|expected| expected.listed = &Ok(Sha256Digest([2; 32])));
-    assert_refused(disagreeing, "the SHA256SUMS document lists");
+    assert!(matches!(contradiction, Err(AuthenticationError::ChecksumsDisagree { .. })));
 
     let other = authenticate_from_registry(|expected| {
         expected.listed = &Ok(Sha256Digest([2; 32]));
         expected.announced = digest(2);
     });
-    assert_refused(other, &format!("has SHA-256 `{}`, expected `{}`", digest(1), digest(2)));
+    assert!(
+        matches!(other, Err(AuthenticationError::Digest { got, expected }) if got == digest(1) && expected == digest(2))
+    );
 }
 
 #[test]
@@ -90,13 +85,13 @@ fn checks_come_in_the_order_of_the_tools() {
         expected.announced = digest(2);
         expected.reported = ReportedEntry::OtherPlatforms;
     });
-    assert_refused(all, "lacks this platform");
+    assert!(matches!(all, Err(AuthenticationError::PlatformNotReported)));
 
     let document_first = authenticate_from_registry(|expected| {
         expected.listed = &Ok(Sha256Digest([3; 32]));
         expected.announced = digest(2);
     });
-    assert_refused(document_first, "the SHA256SUMS document lists");
+    assert!(matches!(document_first, Err(AuthenticationError::ChecksumsDisagree { .. })));
 }
 
 #[test]
@@ -108,11 +103,14 @@ fn reported_package_must_match_in_size_and_hash() {
     let one = std::slice::from_ref(&good);
 
     assert!(with(&[good.clone(), hash("h1:unchecked=")], 294).is_ok());
-    assert_refused(with(one, 0), "a size of 0 bytes");
-    assert_refused(with(one, -1), "a size of -1 bytes");
-    assert_refused(with(one, 295), "has 294 bytes, but the registry reports 295");
-    assert_refused(with(&[hash("h1:x")], 294), "has no `zh:` hash");
-    assert_refused(with(&[good.clone(), hash("zh:x")], 294), "`packages` has `zh:x`");
+    assert!(matches!(with(one, 0), Err(AuthenticationError::ReportedSize(0))));
+    assert!(matches!(with(one, -1), Err(AuthenticationError::ReportedSize(-1))));
+    assert!(matches!(with(one, 295), Err(AuthenticationError::Size { got: 294, expected: 295 })));
+    assert!(matches!(with(&[hash("h1:x")], 294), Err(AuthenticationError::NoReportedHash)));
+    assert!(matches!(
+        with(&[good.clone(), hash("zh:x")], 294),
+        Err(AuthenticationError::ReportedHash { .. })
+    ));
 }
 
 fn leak_reported(hashes: &[PackageHash], size: i64) -> ReportedEntry<'static> {
@@ -151,11 +149,13 @@ fn one_matching_mirror_hash_suffices() {
         assert_eq!(with(&hashes).unwrap(), Verdict::Checksum, "{hashes:?}");
     }
 
-    assert_refused(with(&[hash("x:y")]), "only hashes of unknown schemes");
+    assert!(matches!(with(&[hash("x:y")]).unwrap_err(), AuthenticationError::NoKnownScheme(_)));
     for hashes in
         [vec![wrong.clone()], vec![hash("h1:wrong")], vec![wrong, hash("h1:wrong"), hash("x:y")]]
     {
-        assert_refused(with(&hashes), "but the mirror lists");
+        let error = with(&hashes).unwrap_err();
+        assert!(matches!(error, AuthenticationError::NoMatchingHash { .. }), "{error}");
+        assert_eq!(error.kind(), ErrorKind::Verification);
     }
 }
 
@@ -165,6 +165,7 @@ fn archive_is_not_read_if_its_zh_hash_matches() {
     assert!(authenticate(missing_package(), PackageExpectation::Mirror(&zh)).is_ok());
 
     let error = authenticate(missing_package(), PackageExpectation::Mirror(&zh[1..])).unwrap_err();
+    assert!(matches!(error, AuthenticationError::Archive(_)));
     assert_eq!(error.kind(), ErrorKind::Local);
     assert_eq!(error.to_string(), "the archive cannot be hashed");
 }
