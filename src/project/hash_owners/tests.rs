@@ -1,7 +1,7 @@
 use super::ReleaseVerdict::{
     Locked, OutsideChecksums, PartlyUnpublished, PlatformNotLocked, Replaced, Unknown,
 };
-use super::verdict::{NO_PACKAGE_LOCKED, OTHER_PACKAGE, WITHDRAWN_CHECKSUM};
+use super::verdict::Replacement;
 use super::*;
 
 fn platform(name: &str) -> Platform {
@@ -39,8 +39,8 @@ fn release(has_checksums: bool, has_macos: bool) -> HashOwners {
     owners
 }
 
-const WITHDRAWN: ReleaseVerdict = Replaced(WITHDRAWN_CHECKSUM);
-const OTHER_BUILD: ReleaseVerdict = Replaced(NO_PACKAGE_LOCKED);
+const WITHDRAWN: ReleaseVerdict = Replaced(Replacement::WithdrawnChecksum);
+const OTHER_BUILD: ReleaseVerdict = Replaced(Replacement::NoPackageIsLocked);
 
 /// The verdicts of a registry, a mirror without macOS, and a mirror without checksums.
 fn verdicts(locked: &str, package: Option<(&Platform, &[PackageHash])>) -> [ReleaseVerdict; 3] {
@@ -86,7 +86,7 @@ fn entry_alone_is_locked_only_if_every_hash_is_published() {
 
 #[test]
 fn other_package_for_a_locked_platform_is_a_replacement() {
-    let expected = Replaced(OTHER_PACKAGE);
+    let expected = Replaced(Replacement::OtherPackageForPlatform);
     assert_eq!(verdicts("zh:a", Some((&platform("linux_amd64"), &hashes("zh:f")))), [expected; 3]);
 }
 

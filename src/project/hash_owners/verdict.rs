@@ -1,6 +1,8 @@
 //! Decides whether a release was replaced after it was locked (promise 3), for `lock`,
 //! `verify --registry`, `mirror` and `mirror verify`. Has no I/O.
 
+use std::fmt;
+
 use provender_foundation::address::Platform;
 use provender_foundation::hash::{HashScheme, PackageHash};
 
@@ -13,8 +15,7 @@ pub enum ReleaseVerdict {
     Locked,
     /// All hashes of the entry belong to other files of the same release.
     PlatformNotLocked,
-    /// The release was replaced. The text says what shows that.
-    Replaced(&'static str),
+    Replaced(Replacement),
     /// One locked `h1:` hash belongs to no published package, but others do. It is that of a custom
     /// build, or of a package that was replaced.
     PartlyUnpublished,
@@ -25,9 +26,23 @@ pub enum ReleaseVerdict {
     Unknown,
 }
 
-pub(super) const OTHER_PACKAGE: &str = "the lock file has another package for this platform";
-pub(super) const WITHDRAWN_CHECKSUM: &str = "its checksums lack a locked hash";
-pub(super) const NO_PACKAGE_LOCKED: &str = "the lock file has the hashes of another build";
+/// What shows that a release was replaced.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Replacement {
+    OtherPackageForPlatform,
+    WithdrawnChecksum,
+    NoPackageIsLocked,
+}
+
+impl fmt::Display for Replacement {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::OtherPackageForPlatform => "the lock file has another package for this platform",
+            Self::WithdrawnChecksum => "its checksums lack a locked hash",
+            Self::NoPackageIsLocked => "the lock file has the hashes of another build",
+        })
+    }
+}
 
 impl ReleaseVerdict {
     /// Whether hashing more of the source's packages cannot change the verdict.
@@ -61,7 +76,7 @@ impl HashOwners {
                 return ReleaseVerdict::PlatformNotLocked;
             }
             Some((platform, _)) if platforms.contains(platform) => {
-                return ReleaseVerdict::Replaced(OTHER_PACKAGE);
+                return ReleaseVerdict::Replaced(Replacement::OtherPackageForPlatform);
             }
             None | Some(_) => {}
         }
@@ -69,10 +84,10 @@ impl HashOwners {
         let is_archive = |hash: &PackageHash| hash.scheme() == HashScheme::Zh;
         let is_unpublished = |hash: &PackageHash| self.owner(hash) == HashOwner::Nobody;
         if unowned.iter().any(|hash| is_archive(hash) && is_unpublished(hash)) {
-            return ReleaseVerdict::Replaced(WITHDRAWN_CHECKSUM);
+            return ReleaseVerdict::Replaced(Replacement::WithdrawnChecksum);
         }
         if platforms.is_empty() && self.has_all_packages() {
-            return ReleaseVerdict::Replaced(NO_PACKAGE_LOCKED);
+            return ReleaseVerdict::Replaced(Replacement::NoPackageIsLocked);
         }
         if unowned.iter().any(|hash| is_unpublished(hash)) {
             return ReleaseVerdict::PartlyUnpublished;

@@ -670,7 +670,7 @@ fn check_verdict(
             .context("cannot find out whether it has replaced a locked package"));
     }
     if let ReleaseVerdict::Replaced(evidence) = verdict {
-        return Err(replaced_error(id, evidence));
+        return Err(replaced_error(id, &evidence.to_string()));
     }
     Ok(())
 }
