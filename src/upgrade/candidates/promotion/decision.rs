@@ -25,8 +25,44 @@ pub(crate) enum Promotion {
     Keep(KeepReason),
 }
 
-/// Why a dependency does not take what its partner has locked, worded to follow "because".
-type KeepReason = String;
+/// Why a dependency does not take what its partner has locked. Each has the partner's releases as
+/// they are printed.
+#[derive(Debug, Clone)]
+pub(crate) enum KeepReason {
+    /// The partner's release is older, and a promotion never downgrades.
+    Older(String),
+    /// A downloaded module has the call, and its constraint cannot be edited.
+    ExcludedByCaller(String),
+    /// Several calls of the partner correspond equally well, and differ in their versions.
+    SeveralVersions(Vec<String>),
+    /// Both follow one branch or moving tag, which has moved on since the partner locked it.
+    NotNewestCommit { reference: String, commit: CommitId },
+    /// The partner has another `ref`, which has no order with that of the dependency.
+    NotComparable { reference: String, commit: CommitId },
+}
+
+impl KeepReason {
+    /// The text that follows "because" in the warning. `partner` is the name of the partner.
+    pub(super) fn describe(&self, partner: &str) -> String {
+        match self {
+            Self::Older(release) => format!("`{partner}` has the older version {release}"),
+            Self::ExcludedByCaller(release) => {
+                format!("the module that calls it excludes {release}")
+            }
+            Self::SeveralVersions(releases) => {
+                format!("`{partner}` has several versions: {}", format_names(releases))
+            }
+            Self::NotNewestCommit { reference, commit } => format!(
+                "`{partner}` has `{reference}` at {}, which is not the newest commit",
+                commit.short()
+            ),
+            Self::NotComparable { reference, commit } => format!(
+                "`{partner}` has `{reference}` at {}, and only version tags can be compared",
+                commit.short()
+            ),
+        }
+    }
+}
 
 /// Narrows the selection to the packages that `partner` has, and to the versions that the user names.
 /// `before` is the root module of `dependency` before the upgrade.
@@ -95,9 +131,9 @@ impl Partner {
         };
 
         if dependency.is_nested() && !dependency.requirement().allows(&release) {
-            Promotion::Keep(format!("the module that calls it excludes {release}"))
+            Promotion::Keep(KeepReason::ExcludedByCaller(release.to_string()))
         } else if is_downgrade(dependency, &release) {
-            Promotion::Keep(format!("`{}` has the older version {release}", self.name))
+            Promotion::Keep(KeepReason::Older(release.to_string()))
         } else {
             Promotion::Take(release.version)
         }
@@ -125,15 +161,15 @@ impl Partner {
         let calls = self.closest_calls(key, dependency);
         let releases: BTreeSet<_> = calls.iter().filter_map(|call| call.release.as_ref()).collect();
         if releases.len() > 1 {
-            let releases = format_names(releases.into_iter().map(DependencyRelease::to_string));
-            return Err(format!("`{}` has several versions: {releases}", self.name));
+            let releases = releases.into_iter().map(DependencyRelease::to_string).collect();
+            return Err(KeepReason::SeveralVersions(releases));
         }
 
         let (Some(call), Some(&release)) = (calls.first(), releases.first()) else {
             return Ok(None);
         };
         match (&call.entry.version, call.entry.identity.commit()) {
-            (None, Some(commit)) => find_git_release(&self.name, dependency, call, release, commit),
+            (None, Some(commit)) => find_git_release(dependency, call, release, commit),
             (Some(_), _) | (None, None) => Ok(Some(release.clone())),
         }
     }
@@ -146,6 +182,7 @@ impl Partner {
         let mut texts = Vec::new();
         for dependency in dependencies.values() {
             let Promotion::Keep(reason) = &dependency.promotion else { continue };
+            let reason = reason.describe(name);
             let version = dependency.current.as_ref().map(|current| format!(" at {current}"));
             let version = version.unwrap_or_default();
 
@@ -187,10 +224,9 @@ fn is_downgrade(dependency: &Dependency, release: &DependencyRelease) -> bool {
     versions.any(|own| own.total_cmp(&release.version).is_gt())
 }
 
-/// The release of `dependency` that stands for the `call` of `partner`, which has locked the git
-/// `ref` `reference` at `commit`. `None` if the dependency needs no change.
+/// The release of `dependency` that stands for the partner's `call`, which has locked the git `ref`
+/// `reference` at `commit`. `None` if the dependency needs no change.
 fn find_git_release(
-    partner: &str,
     dependency: &Dependency,
     call: &LockedCall,
     reference: &DependencyRelease,
@@ -201,7 +237,6 @@ fn find_git_release(
         return Ok(None);
     }
 
-    let partner_has = format!("`{partner}` has `{reference}` at {}", commit.short());
     let own_ref = dependency.source.as_ref().and_then(moving_ref);
     if let (Some(own), Some(other)) = (&own_ref, moving_ref(&call.source))
         && own.has_same_pin(&other)
@@ -217,7 +252,8 @@ fn find_git_release(
         if locked.is_none_or(|own| *own == tested || own.is_tag_at(&tested.name)) {
             return Ok(None);
         }
-        return Err(format!("{partner_has}, which is not the newest commit"));
+        let reference = reference.to_string();
+        return Err(KeepReason::NotNewestCommit { reference, commit: commit.clone() });
     }
 
     let find_tag = |name: &str| dependency.releases.iter().find(|listed| listed.is_tag_at(name));
@@ -236,5 +272,5 @@ fn find_git_release(
     if let Some(tag) = find_tag(&tested.name) {
         return Ok(Some(tag.clone()));
     }
-    Err(format!("{partner_has}, and only version tags can be compared"))
+    Err(KeepReason::NotComparable { reference: reference.to_string(), commit: commit.clone() })
 }

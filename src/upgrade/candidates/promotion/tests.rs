@@ -62,7 +62,7 @@ fn outcome(partner: &Partner, mut dependency: Dependency) -> String {
         }
         Promotion::Keep(reason) => {
             assert_eq!(dependency.selection, Selection::IfNeeded);
-            format!("stays: {reason}")
+            format!("stays: {}", reason.describe("qa"))
         }
     }
 }
