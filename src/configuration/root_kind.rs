@@ -128,7 +128,14 @@ impl RootModule {
         let mut inputs = self.inputs();
         if let Ok(Some(unit)) = self.read_unit() {
             let ModuleFiles { dir, package } = source;
-            load_working_copy_tfvars(self, &unit, dir, Some(package), &mut inputs);
+            load_working_copy_tfvars(
+                &self.dir,
+                &self.repository,
+                &unit,
+                dir,
+                Some(package),
+                &mut inputs,
+            );
         }
         inputs.variables.into_keys().collect()
     }

@@ -20,7 +20,6 @@ use provender_foundation::text;
 use crate::eval::{
     InputValue, ModuleInputs, Value, ValueRestriction, encode_json, is_state_file, parse_tfvars,
 };
-use crate::root_module::RootModule;
 use crate::scan::{GeneratedText, is_json};
 use crate::terragrunt::{IfExists, Unit};
 
@@ -56,21 +55,22 @@ fn load_in_order(
     }
 }
 
-/// Like [`load_auto_tfvars`], for the working copy of the Terragrunt `unit` in `root`. It has the
+/// Like [`load_auto_tfvars`], for the working copy of the Terragrunt `unit`. It has the
 /// generated files, those of the unit, and those of the source in `source_dir`.
 pub(crate) fn load_working_copy_tfvars(
-    root: &RootModule,
+    unit_dir: &Path,
+    repository: &ReadRoot,
     unit: &Unit,
     source_dir: &Path,
     read_root: Option<&ReadRoot>,
     inputs: &mut ModuleInputs,
 ) {
-    let own = auto_tfvars_names(&root.dir);
+    let own = auto_tfvars_names(unit_dir);
     let generated = unit.generated.iter().map(|file| OsString::from(&file.path));
 
     let names = generated.chain(own.clone()).chain(auto_tfvars_names(source_dir));
     load_in_order(names, inputs, |name, inputs| {
-        let in_unit = root.dir.join(&name);
+        let in_unit = unit_dir.join(&name);
         let in_source = source_dir.join(&name);
         let generated = unit.generated_file(&in_unit);
         let generated =
@@ -79,7 +79,7 @@ pub(crate) fn load_working_copy_tfvars(
         match (generated, read_root) {
             (Some(file), _) => load_generated_tfvars(&file.path, &file.contents, inputs),
             (None, _) if own.contains(&name) => {
-                load_tfvars_in_repository(&in_unit, &root.repository, inputs);
+                load_tfvars_in_repository(&in_unit, repository, inputs);
             }
             (None, Some(read_root)) => load_tfvars_in_repository(&in_source, read_root, inputs),
             (None, None) => inputs.mark_all_unknown(ValueRestriction::UnitInputs),

@@ -55,7 +55,8 @@ impl WalkedUnit {
             inputs.variables.entry(name).or_insert(value);
         }
 
-        load_working_copy_tfvars(&self.root, &self.unit, dir, read_root, &mut inputs);
+        let RootModule { dir: unit_dir, repository, .. } = &self.root;
+        load_working_copy_tfvars(unit_dir, repository, &self.unit, dir, read_root, &mut inputs);
         self.root.add_variable_args(&mut inputs);
         Ok(inputs)
     }
