@@ -10,6 +10,7 @@ use crate::diagnostic::causes::{Problem, Problems, Reason, ReasonKind, RequestFa
 use crate::diagnostic::classify::{Classification, ErrorKind};
 use crate::diagnostic::hint::Hint;
 use crate::diagnostic::source_text::Snippet;
+use crate::diagnostic::suggestion::Suggestion;
 use crate::diagnostic::user_path::UserDisplay;
 
 /// An error as the user sees it: error kind, message, causes, hints and location.
@@ -193,6 +194,13 @@ impl Diagnostic {
     pub fn with_only_hint(mut self, hint: impl Into<Hint>) -> Self {
         self.0.class.hints = vec![hint.into()];
         self.with_denied_package(None)
+    }
+
+    /// Removes the hints that suggest `command`.
+    #[must_use]
+    pub fn without_suggestion(mut self, command: &Suggestion) -> Self {
+        self.0.class.hints.retain(|hint| hint.suggestions().all(|other| other != command));
+        self
     }
 
     /// Replaces each hint.
