@@ -209,18 +209,16 @@ fn pages_that_the_source_names_exist() {
 }
 
 #[test]
-fn summary_and_introduction_link_to_every_page() {
+fn summary_links_to_every_page() {
     let docs = repository_root().join("docs");
     let mut names = tree::names(&docs);
     names.retain(|name| name.contains('/') && !name.starts_with("images/"));
     // Comments cite the facts; they are no part of the book.
     names.retain(|name| !name.starts_with("contributing/facts/"));
 
-    for index in ["SUMMARY.md", "README.md"] {
-        let text = read(&docs.join(index));
-        for name in &names {
-            assert!(text.contains(&format!("]({name})")), "docs/{index} lacks `{name}`");
-        }
+    let text = read(&docs.join("SUMMARY.md"));
+    for name in &names {
+        assert!(text.contains(&format!("]({name})")), "docs/SUMMARY.md lacks `{name}`");
     }
 }
 

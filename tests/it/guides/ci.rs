@@ -11,7 +11,9 @@ use super::example::{self, PROD, default_tool};
 use super::job::{TOP, follow_hints};
 use super::machine::Machine;
 use super::network::Network;
-use super::page::{CI, INTRODUCTION, OUTDATED_WORKFLOW, Page, UPGRADE_WORKFLOW};
+use super::page::{
+    CI, GITHUB_JOB, GITLAB_JOB, INTRODUCTION, OUTDATED_WORKFLOW, Page, UPGRADE_WORKFLOW,
+};
 
 #[test]
 fn commands_work_in_order() {
@@ -23,8 +25,10 @@ fn commands_work_in_order() {
     deploy(&mut page, INTRODUCTION, &laptop, PROD);
     laptop.fresh_clone().follow_all(&page.section("Check pull requests"));
     check_a_missing_platform(&mut page, &laptop.fresh_clone());
-    deploy(&mut page, "GitHub Actions", &laptop, TOP);
-    deploy(&mut page, "GitLab CI", &laptop, TOP);
+    for job in [GITHUB_JOB, GITLAB_JOB] {
+        deploy(&mut Page::read_workflow(job), INTRODUCTION, &laptop, TOP);
+    }
+    laptop.follow_all(&page.section("GitHub Actions"));
     install_a_private_module(&mut page, &laptop.fresh_clone());
     laptop.follow_all(&page.section("Renovate and Dependabot"));
     laptop.follow_all(&page.section("pre-commit"));

@@ -5,7 +5,7 @@ use pulldown_cmark::{Event, Parser};
 
 use super::example::PROD;
 use super::machine::Machine;
-use super::page::{ADOPT, INTRODUCTION, Page};
+use super::page::{ADOPT, GITHUB_JOB, GITLAB_JOB, INTRODUCTION, Page};
 use super::recipe::{Recipe, program};
 
 /// The directory of a job for the whole repository.
@@ -27,8 +27,8 @@ impl CiJob {
     pub(super) fn deployments(ci: &Page) -> Vec<Self> {
         vec![
             Self::new(ci, INTRODUCTION, PROD),
-            Self::new(ci, "GitHub Actions", TOP),
-            Self::new(ci, "GitLab CI", TOP),
+            Self::new(&Page::read_workflow(GITHUB_JOB), INTRODUCTION, TOP),
+            Self::new(&Page::read_workflow(GITLAB_JOB), INTRODUCTION, TOP),
         ]
     }
 

@@ -17,6 +17,8 @@ pub(super) const LOGIN_GUIDE: &str = "docs/guides/login.md";
 pub(super) const MIRROR_GUIDE: &str = "docs/guides/mirror.md";
 pub(super) const MIRROR_UPKEEP: &str = "docs/guides/mirror-upkeep.md";
 pub(super) const ARTIFACTORY_NEXUS: &str = "docs/guides/artifactory-nexus.md";
+pub(super) const GITHUB_JOB: &str = "examples/ci/github-init.yml";
+pub(super) const GITLAB_JOB: &str = "examples/ci/gitlab-init.yml";
 pub(super) const OUTDATED_WORKFLOW: &str = "examples/ci/github-outdated.yml";
 pub(super) const UPGRADE_WORKFLOW: &str = "examples/ci/github-upgrade.yml";
 

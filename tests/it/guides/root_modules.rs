@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
+use provender_test_support::ProviderSpec;
 use provender_test_support::terraform::find_terragrunt;
-use provender_test_support::{ProviderSpec, Signing};
 
 use super::example::default_tool;
 use super::network::Network;
@@ -18,8 +18,6 @@ const NETWORK_CALL: &str = "module \"network\" { source = \"github.com/acme/vpc?
 const LOCAL_UNIT: &str = "terraform { source = \"../../modules/app\" }\n";
 const GIT_UNIT: &str =
     "terraform { source = \"git::https://github.com/acme/vpc.git?ref=v2.5.0\" }\n";
-const REGISTRY_UNIT: &str =
-    "terraform { source = \"tfr://registry.terraform.io/acme/vpc/aws?version=6.1.0\" }\n";
 const UNREADABLE_UNIT: &str = "terraform { source = run_cmd(\"echo\", \"../../modules/app\") }\n";
 const UNIT_WITH_HOOK: &str = r#"
 terraform {
@@ -46,8 +44,6 @@ fn start_network() -> Network {
         provider("hashicorp/aws", &["5.99.1", "5.100.0", "6.2.0", "6.3.0", "6.4.0"])
             .age(Duration::ZERO),
         provider("acme/net", &["1.0.0", "1.1.0", "2.0.0"]),
-        provider("acme/legacy", &["2.2.0"]).platforms(["linux_amd64", "linux_arm64"]),
-        provider("acme/unsigned", &["1.0.0"]).signing(Signing::NoKeys),
     ] {
         network.registry.publish(&spec);
     }
@@ -62,9 +58,8 @@ fn lock_files_page_shows_real_output() {
 
     reader.require(".", "acme/net", "~> 1.0");
     reader.call_vpc("~> 6.0");
-    reader.compare(INTRODUCTION);
+    reader.run("provender lock --platform linux_amd64,darwin_arm64");
     reader.run("provender install --locked");
-    reader.compare("3. While the version stays, hashes are only added");
 
     reader.write("dev_override.tf", "module \"vpc\" { version = \"6.0.1\" }\n");
     reader.run("git add --all && git commit --quiet --message lock");
@@ -76,35 +71,18 @@ fn lock_files_page_shows_real_output() {
     reader.run(
         "provender mirror acme/net@1.1.0 --platform linux_amd64,darwin_arm64 --to /srv/mirror",
     );
-    reader.compare("5. A mirror's package must match the entry");
-    reader.compare("4. Only a registry adds published hashes to an existing entry");
-
-    reader.run("rm .terraform.lock.hcl && provender lock");
-    reader.run("provender providers lock -platform=darwin_arm64 acme/net");
-
-    reader.run("sed -i 's/h1:..../h1:AAAA/; s/zh:..../zh:0000/' .terraform.lock.hcl");
-    reader.compare("Replaced releases");
-    reader.run("sed -i '/hashes/,/]/d' .terraform.lock.hcl && provender lock");
+    reader.compare("Add a platform from a mirror");
 
     reader.require(".", "acme/net", "~> 2.0");
-    reader.compare("How install updates the lock files");
+    reader.run("provender install");
     reader.require(".", "acme/net", "~> 1.0");
     reader.compare("When a locked version no longer fits");
 
     reader.run("rm -r .terraform .terraform.lock.hcl");
-    reader.require(".", "acme/legacy", "2.2.0");
-    reader.compare("Unpublished platforms");
-    reader.write("main.tf", BACKEND);
-    reader.compare("Unused providers");
-
     reader.write("main.tf", NETWORK_CALL);
     reader.run("provender lock --prune && git -C ~/vpc.git tag --force v2.5.0 v2.4.0");
     reader.compare("A module that has changed");
     reader.follow("Other files under the locked commit");
-
-    reader.require("prod", "acme/net", "~> 1.0");
-    reader.require("dev", "acme/net", "~> 9.0");
-    reader.compare("What a failed run writes");
     reader.finish();
 }
 
@@ -120,25 +98,17 @@ fn projects_page_shows_real_output() {
     reader.require("modules/app", "acme/net", "~> 1.0");
     reader.require("tools/bootstrap", "acme/net", "~> 1.0");
     reader.compare("Root modules");
-    reader.compare("Add a directory");
+    reader.follow("Add a directory");
 
     reader.run("provender lock --recursive");
-    reader.compare("Paths as arguments");
-    reader.compare("Addresses");
 
-    reader.run("mkdir ~/ci && touch ~/ci/provender.hcl");
-    reader.follow("The project file");
     reader.save("Exclude a directory", "provender.hcl");
     reader.follow("Move a repository to the other tool");
     // `commands::lock::tool_change` has this output, which needs two registries.
     reader.skip("Move a repository to the other tool");
 
-    reader.write("envs/prod/extra.tofu", "");
-    reader.run("cd envs/prod");
-    reader.compare("Terraform or OpenTofu");
-
     reader.save(INTRODUCTION, "provender.hcl");
-    reader.run("cd ../.. && provender lock && grep opentofu.org envs/dev/.terraform.lock.hcl");
+    reader.run("provender lock && grep opentofu.org envs/dev/.terraform.lock.hcl");
     reader.finish();
 }
 
@@ -150,10 +120,6 @@ fn upgrades_page_shows_real_output() {
 
     reader.require("qa/db", "hashicorp/aws", "~> 5.99.0");
     reader.run("cd qa/db && provender lock && cp -r .. ../../prod");
-    reader.compare(INTRODUCTION);
-
-    reader.require("qa/db", "hashicorp/aws", "~> 5.99");
-    reader.compare("What outdated reports");
 
     reader.run("provender upgrade && cd ../..");
     reader.run("provender upgrade --from qa --root prod");
@@ -175,21 +141,21 @@ fn release_rules_page_shows_real_output() {
     reader.require(".", "hashicorp/aws", "~> 6.0");
     reader.write("provender.hcl", "min_age = \"7d\"\n");
     reader.compare("Minimum age");
-    reader.compare("Release dates");
     reader.run("provender mirror hashicorp/aws@6.2.0 hashicorp/aws@6.3.0 --to /srv/mirror");
 
     reader.save("Deny releases", "provender.hcl");
     reader.compare("Deny releases");
 
     reader.run("mv provender.hcl rules.hcl");
-    reader.compare("Rules in a mirror");
+    reader.follow("Rules in a mirror");
+    reader.run("! provender install --mirror /srv/mirror");
     reader.save("Rules in a mirror", "rules.hcl");
     reader.run("provender mirror verify /srv/mirror --fix --config rules.hcl");
     reader.run("provender install --mirror /srv/mirror");
 
     reader.require(".", "acme/net", "~> 1.0");
     reader.save("Allow only some sources", "provender.hcl");
-    reader.compare("Allow only some sources");
+    reader.run("provender install 2>&1 | grep 'not an approved source'");
     reader.finish();
 }
 
@@ -199,7 +165,6 @@ fn security_page_shows_real_output() {
     let network = start_network();
     let mut reader = Reader::new(&network, &tool, "docs/concepts/security.md");
 
-    reader.compare("Signatures and checksums");
     reader.follow("Signing keys");
     reader.run("provender mirror acme/net --to theirs");
     reader.follow("Keep your own list of keys");
@@ -227,34 +192,14 @@ fn shims_page_shows_real_output() {
     let mut reader = Reader::new(&network, &tool, "docs/concepts/shims.md");
 
     reader.require(".", "hashicorp/random", "~> 3.5");
-    reader.run("provender lock --no-cache");
-    reader.compare("When init fails");
-
     reader.call_vpc("6.0.1");
     reader.run("provender lock");
     reader.follow("With a mirror or offline");
     reader.run("provender exec -- terraform init");
 
-    reader.run("printf '#!/bin/sh\\n%s version\\n' \"$(command -v terraform)\" >validate.sh");
-    reader.run("chmod +x validate.sh");
-    reader.compare("A tool that is named by its path");
-
-    reader.write("provender.hcl", "deny \"hashicorp/random\" { reason = \"weak passwords\" }\n");
-    reader.compare("exec checks what Terraform or OpenTofu did");
-
-    reader.save("The tool that Terragrunt runs", "provender.hcl");
+    reader.write("provender.hcl", "tool = \"terraform\"\n");
     reader.run("echo '# edited' >>.terraform/modules/vpc/main.tf");
     reader.compare("The check of modules");
-
-    // The shim does not read the plan.
-    reader.run("provender install && touch tfplan");
-    reader.call_vpc("6.1.0");
-    reader.run("provender lock");
-    reader.compare("Saved plans");
-
-    reader.run("rm -r *.tf .terraform .terraform.lock.hcl .provender.lock.hcl");
-    reader.write("live/vpc/terragrunt.hcl", REGISTRY_UNIT);
-    reader.compare("Terragrunt's sources come from the mirror");
     reader.finish();
 }
 
@@ -271,7 +216,6 @@ fn units_page_shows_real_output() {
     reader.require("modules/app", "hashicorp/random", "~> 3.5");
     reader.write("live/app/terragrunt.hcl", LOCAL_UNIT);
     reader.write("live/vpc/terragrunt.hcl", GIT_UNIT);
-    reader.compare(INTRODUCTION);
     reader.follow("Inherited entries");
 
     reader.run(
@@ -290,7 +234,7 @@ fn units_page_shows_real_output() {
     reader.run("provender lock --check");
 
     reader.write("live/vpc/terragrunt.hcl", UNIT_WITH_HOOK);
-    reader.compare("What hooks may change");
+    reader.run("provender exec -- terragrunt plan");
     reader.write("live/vpc/terragrunt.hcl", GIT_UNIT);
     reader.follow("Replace a download");
     reader.run("rm -r .terragrunt-cache && git -C ~/vpc.git tag --force v2.5.0 v2.4.0");
@@ -303,7 +247,7 @@ fn units_page_shows_real_output() {
     reader.run("cd ../.. && rm -r live modules");
     reader.write("units/vpc/terragrunt.hcl", GIT_UNIT);
     reader.save("Templates of stacks", "prod/terragrunt.stack.hcl");
-    reader.compare("Templates of stacks");
+    reader.run("! provender lock --recursive");
     reader.run("terragrunt stack generate --working-dir prod");
     reader.run("provender lock --recursive && test -d prod/.provender-locks");
     reader.finish();

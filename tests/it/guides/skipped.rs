@@ -1,6 +1,9 @@
 //! The commands in the pages that no test runs.
 
-use super::page::{CI, FIRST_STEPS, MIRROR_GUIDE, OUTDATED_WORKFLOW, README, UPGRADE_WORKFLOW};
+use super::page::{
+    CI, FIRST_STEPS, GITHUB_JOB, GITLAB_JOB, MIRROR_GUIDE, OUTDATED_WORKFLOW, README,
+    UPGRADE_WORKFLOW,
+};
 
 const BUILD_ON_GITHUB: &str = "cargo install --locked --git ${{ vars.PROVENDER_GIT }} \
                                --rev ${{ vars.PROVENDER_REV }} provender";
@@ -16,9 +19,9 @@ pub(super) const SKIPPED: &[(&str, &str, &str)] = &[
         "needs a browser",
     ),
     (CI, "- id: terraform_providers_lock", "configures a script of pre-commit-terraform"),
-    (CI, BUILD_ON_GITHUB, "builds the program"),
-    (CI, "test -x .cache/bin/provender ||", "builds the program"),
-    (CI, "curl -fsS -o /tmp/terraform.zip \\", "needs the internet"),
+    (GITHUB_JOB, BUILD_ON_GITHUB, "builds the program"),
+    (GITLAB_JOB, "test -x .cache/bin/provender ||", "builds the program"),
+    (GITLAB_JOB, "curl -fsS -o /tmp/terraform.zip \\", "needs the internet"),
     (OUTDATED_WORKFLOW, BUILD_ON_GITHUB, "builds the program"),
     (UPGRADE_WORKFLOW, BUILD_ON_GITHUB, "builds the program"),
     (FIRST_STEPS, "provender login registry.example.com", "needs a browser"),
