@@ -14,8 +14,14 @@ from table import fastest_peer, format_range, format_ratio, read_medians, read_r
 PROJECT = pathlib.Path(__file__).resolve().parents[2]
 START, END = "<!-- results -->\n", "<!-- end of results -->\n"
 
-# The README has the jobs of the chart, and these.
-TERRAFORM_JOBS: tuple[str, ...] = ("until init is done with terraform", "until init is done with terraform, restored cache")
+# The rows of the README's table: each job, and its name for a reader who has not seen the benchmarks.
+README_JOBS: dict[str, str] = {
+    "until init is done, 3 providers": "first `init` of 3 providers, with OpenTofu",
+    "until init is done with terraform": "first `init` of 3 providers, with Terraform",
+    "get modules, 32 root modules": "download the modules of 32 root modules",
+    "lock, 4 platforms": "lock providers for 4 platforms",
+    "mirror, 4 platforms": "mirror providers for 4 platforms",
+}
 
 # The sentence below the chart if provender loses a job to a tool.
 REASONS = {
@@ -44,7 +50,7 @@ def main():
     replace_results(
         "README.md",
         [image("docs/images")],
-        ["Compared with the faster of `tofu` and `terraform`; `init` is OpenTofu's unless the job says otherwise:"],
+        ["With empty caches, compared with the tool that a row names, or else the faster one:"],
         speedup_table(results, build),
         [*losses, "The network was simulated. [How this was measured](docs/reference/benchmarks.md)."],
     )
@@ -76,10 +82,10 @@ def image(directory):
 
 def speedup_table(results: dict[str, dict[str, list[float]]], build: str) -> list[str]:
     lines = ["| job | times as fast |", "|---|---|"]
-    for job in (*JOBS, *TERRAFORM_JOBS):
+    for job, name in README_JOBS.items():
         medians = results[job]
         fastest = min(medians[peer][0] for peer in PEERS if peer in medians)
-        lines.append(f"| {job} | {format_ratio(fastest / medians[build][0])} |")
+        lines.append(f"| {name} | {format_ratio(fastest / medians[build][0])} |")
     return lines
 
 
