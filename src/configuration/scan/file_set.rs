@@ -49,8 +49,6 @@ pub(super) struct FileSet {
     pub(super) tests: Vec<ConfigFile>,
     /// The files of a Terraform Stack. A called module only has these if `primary` is empty.
     pub(super) stack: Vec<ConfigFile>,
-    /// Files whose names suggest a kind that a newer release of the tools reads.
-    pub(super) unknown: Vec<ConfigFile>,
 }
 
 impl FileSet {
@@ -99,7 +97,6 @@ impl FileSet {
             stack: configuration(&|name| may_be_stack && is_stack_file(name)),
             overrides: configuration(&|name| is_config_file(name) && is_override(name)),
             tests: Vec::new(),
-            unknown: configuration(&has_unknown_kind),
         }
     }
 
@@ -118,31 +115,6 @@ pub(crate) fn is_stack(directory: &Path) -> bool {
 pub(crate) fn is_stack_file(name: &str) -> bool {
     let suffixes = [".tfcomponent.hcl", ".tfcomponent.json", ".tfstack.hcl", ".tfstack.json"];
     strip_any_suffix(name, &suffixes).is_some()
-}
-
-/// Whether `name` has the form `NAME.tfKIND.hcl` or `NAME.tofuKIND.hcl`, which both tools give to
-/// new kinds of files, with a kind that this program does not know.
-fn has_unknown_kind(name: &str) -> bool {
-    const KNOWN: [&str; 12] = [
-        "",
-        "backend",
-        "component",
-        "deploy",
-        "migrate",
-        "mock",
-        "policy",
-        "query",
-        "stack",
-        "test",
-        "vars",
-        "lint",
-    ];
-
-    let Some((_, kind)) = name.strip_suffix(".hcl").and_then(|name| name.rsplit_once('.')) else {
-        return false;
-    };
-    let kind = kind.strip_prefix("tf").or_else(|| kind.strip_prefix("tofu"));
-    kind.is_some_and(|kind| !KNOWN.contains(&kind))
 }
 
 /// Whether any tool can read a file with this name as part of a called module, or of a symbol library.

@@ -18,7 +18,6 @@ use crate::scan::declaration::DeclarationDecoder;
 use crate::scan::file_set::{ConfigFile, DEFAULT_TEST_DIR, FileSet, ModuleKind};
 use crate::scan::module::{Module, Stack, TestFile};
 use crate::scan::module_call::{ModuleBlock, ModuleCall};
-use crate::scan::native;
 use crate::scan::overlay::UnitOverlay;
 use crate::scan::parse_cache::parse_cached;
 use crate::scan::problem::{ConfigProblem, ConfigProblems, ScanError};
@@ -246,9 +245,7 @@ impl Scanner<'_> {
         let stack = self.read_stack(&files.stack);
 
         let blocks = module.unknown_blocks.iter();
-        let mut unresolved: Vec<_> =
-            blocks.filter_map(|block| block.to_part(self.directory)).collect();
-        unresolved.extend(files.unknown.iter().filter_map(|file| self.read_unknown_file(file)));
+        let unresolved = blocks.filter_map(|block| block.to_part(self.directory)).collect();
 
         let mut collector = RequirementCollector::new(&module, self.tool, &mut self.problems);
         for provider in tests.iter().flat_map(|test| &test.providers) {
@@ -310,18 +307,6 @@ impl Scanner<'_> {
         }
 
         module
-    }
-
-    /// Describes a file of an unknown kind as unresolved, if it has any blocks. Syntax errors are
-    /// ignored, since the file may not be HCL.
-    fn read_unknown_file(&self, file: &ConfigFile) -> Option<UnresolvedPart> {
-        let source = self.open(file).ok()?;
-
-        let content = native::parse(&source, &schema::UNKNOWN_FILE, &mut ConfigProblems::default());
-        let sources = content.unknown_blocks.iter().map(|block| &block.sources).max()?;
-
-        let subject = "this kind of file".to_owned();
-        Some(UnresolvedPart::unsupported(sources.part_kind(), subject, &source.location(0)))
     }
 
     fn read_stack(&mut self, files: &[ConfigFile]) -> Stack {

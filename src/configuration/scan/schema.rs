@@ -92,8 +92,8 @@ const fn ignored(kind: &'static str, labels: usize) -> BlockSchema {
 /// A body of which no block type is known.
 const UNKNOWN: BodySchema = BodySchema { known_unused: Some(&[]), ..body(&[], &[]) };
 
-/// A file of an unknown kind.
-pub(super) static UNKNOWN_FILE: BodySchema = UNKNOWN;
+/// A file of a symbol library, in which every block is unknown.
+pub(super) static SYMBOL_FILE: BodySchema = UNKNOWN;
 
 const REQUIRED_PROVIDERS: BlockSchema =
     evaluated("required_providers", 0, BodySchema { eager: NameFilter::All, ..UNKNOWN });

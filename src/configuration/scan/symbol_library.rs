@@ -41,7 +41,7 @@ fn has_only_local_sources(directory: &Path) -> Option<bool> {
             bytes += file.text().len();
 
             let mut problems = ConfigProblems::default();
-            let content = native::parse(&file, &schema::UNKNOWN_FILE, &mut problems);
+            let content = native::parse(&file, &schema::SYMBOL_FILE, &mut problems);
             if !problems.is_empty() || bytes > MAX_BYTES {
                 return None;
             }

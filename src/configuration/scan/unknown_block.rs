@@ -57,7 +57,7 @@ impl UnknownBlock {
 }
 
 impl SourceArguments {
-    pub(super) fn part_kind(&self) -> UnresolvedPartKind {
+    fn part_kind(&self) -> UnresolvedPartKind {
         match self {
             Self::None | Self::Local(_) => UnresolvedPartKind::Local,
             Self::Remote => UnresolvedPartKind::Download,

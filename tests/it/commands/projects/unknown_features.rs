@@ -105,7 +105,6 @@ fn download_that_no_lock_file_lists_fails_only_checks_and_mirrors() {
      1 exec --mirror mirror terraform init
     "#);
 
-    assert_eq!(exit_codes(&with_feature("new.tfdeps.hcl", &block())), codes);
     assert_eq!(exit_codes(&with_feature("new.tf", &call("new", "ipfs://bafy"))), codes);
 }
 
