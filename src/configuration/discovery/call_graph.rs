@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::address::clean_path;
 
-use crate::discovery::candidate::{CandidateDir, snippet_dirs};
+use crate::discovery::candidate::{CandidateDir, linked_dirs, snippet_dirs};
 use crate::discovery::classification::{DirectoryRole, RootModuleReason};
 use crate::scan::LocalCalls;
 use crate::terragrunt::GENERATED_UNITS_DIR;
@@ -94,6 +94,16 @@ impl<'c> CallGraph<'c> {
             }
         }
 
+        let called = graph.dirs_called_from_outside();
+        for (dir, user) in linked_dirs(candidates) {
+            if let Some(&index) = indices.get(dir)
+                && !candidates[index].is_in_use()
+                && !called.contains(dir)
+            {
+                graph.assign(index, DirectoryRole::Linked(user.to_owned()));
+            }
+        }
+
         graph
     }
 
@@ -148,7 +158,8 @@ impl<'c> CallGraph<'c> {
     }
 
     /// The names of the libraries that may be root modules after all: nothing calls them, they need
-    /// packages, and they are not below a directory `modules`. `roles` is from [`Self::roles`].
+    /// packages or are linked into others, and they are not below a directory `modules`. `roles` is
+    /// from [`Self::roles`].
     pub(super) fn uncertain_libraries(&self, roles: &[Option<DirectoryRole>]) -> Vec<String> {
         let called: BTreeSet<usize> =
             self.nodes.iter().flat_map(|node| self.called_from_outside(node)).collect();
@@ -156,10 +167,11 @@ impl<'c> CallGraph<'c> {
         let mut names = Vec::new();
         for (index, node) in self.nodes.iter().enumerate() {
             let name = &node.candidate.root.name;
-            if roles[index] == Some(DirectoryRole::Library)
+            let is_linked = matches!(roles[index], Some(DirectoryRole::Linked(_)));
+            if (is_linked || roles[index] == Some(DirectoryRole::Library))
                 && !called.contains(&index)
                 && !name.split('/').any(|part| part == "modules")
-                && self.needs_packages(index)
+                && (is_linked || self.needs_packages(index))
             {
                 names.push(name.clone());
             }
@@ -172,6 +184,12 @@ impl<'c> CallGraph<'c> {
     pub(super) fn called_dirs(&self) -> BTreeSet<PathBuf> {
         let called = self.nodes.iter().flat_map(|node| node.calls.iter().chain(&node.test_calls));
         called.map(|index| self.nodes[*index].candidate.real.clone()).collect()
+    }
+
+    /// Like [`Self::called_dirs`], without those that only their own examples and tests call.
+    pub(super) fn dirs_called_from_outside(&self) -> BTreeSet<PathBuf> {
+        let called = self.nodes.iter().flat_map(|node| self.called_from_outside(node));
+        called.map(|index| self.nodes[index].candidate.real.clone()).collect()
     }
 
     /// Whether a directory, or one that it calls, requires a provider or a remote module.

@@ -1,6 +1,7 @@
 //! The directories that the search finds, and that may be root modules.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use provender_foundation::fs;
@@ -41,7 +42,11 @@ pub(super) struct CandidateDir {
     /// The strongest reason to treat the directory as a root module.
     pub(super) reason: RootModuleReason,
     pub(super) has_lock_file: bool,
+    /// Whether the directory has a local state or a variables file.
+    pub(super) has_root_files: bool,
     pub(super) link: Option<DirSymlink>,
+    /// The canonical paths of the configuration files in other directories that this one links to.
+    pub(super) linked_files: Vec<PathBuf>,
     pub(super) calls: LocalCalls,
     pub(super) unit: UnitReferences,
     /// Whether the directory is a Terragrunt unit without a source or configuration.
@@ -53,6 +58,13 @@ impl CandidateDir {
     /// Terragrunt stack first.
     pub(super) fn runs_in_place(&self) -> bool {
         self.has_lock_file && !self.unit.is_incomplete
+    }
+
+    /// Whether a file beside the configuration shows that somebody runs a tool in this directory.
+    pub(super) fn is_in_use(&self) -> bool {
+        self.has_lock_file
+            || self.has_root_files
+            || matches!(self.reason, RootModuleReason::Unit | RootModuleReason::Stack)
     }
 }
 
@@ -104,23 +116,53 @@ pub(super) fn is_config_file(name: &str) -> bool {
     [".tf", ".tf.json", ".tofu", ".tofu.json"].iter().any(|suffix| name.ends_with(suffix))
 }
 
+/// The configuration files outside `dir` that its `links` lead to. `dir` and the result are canonical.
+pub(super) fn linked_files(dir: &Path, links: &[OsString]) -> Vec<PathBuf> {
+    let links = links.iter().filter(|name| is_config_file(&name.to_string_lossy()));
+    let targets = links.filter_map(|name| fs::canonicalize(&dir.join(name)).ok());
+    targets.filter(|target| target.parent() != Some(dir)).collect()
+}
+
 /// Maps each directory whose configuration files are all read or linked by Terragrunt units to the
 /// name of one such unit.
 pub(super) fn snippet_dirs<'c>(candidates: &[&'c CandidateDir]) -> BTreeMap<&'c Path, &'c str> {
-    let mut snippets = BTreeSet::new();
+    fully_used_dirs(candidates, |candidate| candidate.unit.snippets.iter().collect())
+}
+
+/// Maps each directory whose configuration files are all linked into others, or read by units, to the
+/// name of one of those.
+pub(super) fn linked_dirs<'c>(candidates: &[&'c CandidateDir]) -> BTreeMap<&'c Path, &'c str> {
+    let used_files = |candidate: &'c CandidateDir| {
+        candidate.linked_files.iter().chain(&candidate.unit.snippets).collect()
+    };
+
+    // Directories that only link to each other must not all escape the checks.
+    let linked = fully_used_dirs(candidates, used_files);
+    let mut users = candidates.to_vec();
+    users.retain(|candidate| candidate.is_in_use() || !linked.contains_key(&*candidate.real));
+    fully_used_dirs(&users, used_files)
+}
+
+/// The directories whose configuration files are all among the `used_files` of `users`, each with the
+/// name of one of those.
+fn fully_used_dirs<'c>(
+    users: &[&'c CandidateDir],
+    used_files: impl Fn(&'c CandidateDir) -> Vec<&'c PathBuf>,
+) -> BTreeMap<&'c Path, &'c str> {
+    let mut used = BTreeSet::new();
     let mut dirs = BTreeMap::new();
-    for candidate in candidates.iter().copied().filter(|candidate| candidate.link.is_none()) {
-        for file in &candidate.unit.snippets {
-            snippets.insert(file);
+    for user in users.iter().copied().filter(|user| user.link.is_none()) {
+        for file in used_files(user) {
+            used.insert(file);
             if let Some(dir) = file.parent() {
-                dirs.entry(dir).or_insert(candidate.root.name.as_str());
+                dirs.entry(dir).or_insert(user.root.name.as_str());
             }
         }
     }
 
     dirs.retain(|dir, _| {
         let files = config_files(dir);
-        !files.is_empty() && files.iter().all(|file| snippets.contains(file))
+        !files.is_empty() && files.iter().all(|file| used.contains(file))
     });
     dirs
 }

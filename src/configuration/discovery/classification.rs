@@ -29,6 +29,9 @@ pub enum DirectoryRole {
     /// The directory has no lock file, and Terragrunt units read or link to all of its
     /// configuration files.
     Snippets(String),
+    /// The directory has no lock file, state or variables file, and other directories link to all of
+    /// its configuration files.
+    Linked(String),
     /// A root module calls the directory, directly or through other modules.
     Called(String),
     /// A module that no root module calls, and that has no sign of being a root module itself.
@@ -74,7 +77,7 @@ impl DirectoryRole {
             Self::UnitSource(_) | Self::Template(_) => "source",
             Self::Component(_) => "component",
             Self::Included(_) => "included",
-            Self::Snippets(_) => "snippets",
+            Self::Snippets(_) | Self::Linked(_) => "snippets",
             Self::Called(_) => "module",
             Self::Library => "library",
         }
@@ -103,6 +106,7 @@ impl fmt::Display for DirectoryRole {
             Self::Component(stack) => write!(f, "component of `{stack}`"),
             Self::Included(unit) => write!(f, "included by `{unit}`"),
             Self::Snippets(unit) => write!(f, "read by `{unit}`"),
+            Self::Linked(dir) => write!(f, "linked into `{dir}`"),
             Self::Called(caller) => write!(f, "called by `{caller}`"),
             Self::Library => f.write_str("unused; no backend or lock file"),
         }

@@ -27,7 +27,7 @@ pub(super) struct DirEntries {
     pub(super) hidden_dirs: Vec<OsString>,
     /// Links to files and directories that are not hidden.
     pub(super) links: Vec<OsString>,
-    /// The local states and the variables files that the tools load by themselves.
+    /// The local states and the variables files.
     pub(super) root_files: Vec<OsString>,
     pub(super) has_lock_file: bool,
     /// Whether an `init` has left lock files that do not count, and so neither does its data directory.
@@ -45,12 +45,14 @@ pub(super) struct DirEntries {
 impl DirEntries {
     /// The strongest reason to take the directory for a root module.
     pub(super) fn root_reason(&self, calls: &LocalCalls, has_data_dir: bool) -> RootModuleReason {
+        let has_loaded_file = self.root_files.iter().any(|name| is_loaded_by_default(name));
+
         self.marker.unwrap_or(match calls.evidence {
             Some(evidence) if evidence.has_backend => RootModuleReason::Backend,
             _ if self.has_lock_file => RootModuleReason::LockFile,
             Some(evidence) if evidence.has_provider_block => RootModuleReason::ProviderBlock,
             Some(_) if has_data_dir => RootModuleReason::DataDir,
-            Some(_) if !self.root_files.is_empty() => RootModuleReason::RootFile,
+            Some(_) if has_loaded_file => RootModuleReason::RootFile,
             Some(_) => RootModuleReason::Uncalled,
             None => RootModuleReason::Invalid,
         })
@@ -69,8 +71,7 @@ pub(super) fn list_dir(dir: &Path) -> Result<DirEntries, DiskError> {
             // A broken link counts, because it may lead somewhere when the tools run.
             entries.has_lock_file |= !kind.is_dir();
         }
-        if name.to_str().is_some_and(|name| STATE_NAMES.contains(&name) || is_default_tfvars(name))
-        {
+        if is_loaded_by_default(&name) || is_variables_file(&name) {
             entries.root_files.push(name.clone());
         }
         entries.has_git_file |= name == ".git" && kind.is_file();
@@ -98,6 +99,16 @@ pub(super) fn list_dir(dir: &Path) -> Result<DirEntries, DiskError> {
 
     entries.marker = unit_file(dir).map(|_| RootModuleReason::Unit).or(entries.marker);
     Ok(entries)
+}
+
+/// Whether the tools load a state or a variables file of this name without an option.
+fn is_loaded_by_default(name: &OsStr) -> bool {
+    name.to_str().is_some_and(|name| STATE_NAMES.contains(&name) || is_default_tfvars(name))
+}
+
+fn is_variables_file(name: &OsStr) -> bool {
+    let name = name.as_encoded_bytes();
+    name.ends_with(b".tfvars") || name.ends_with(b".tfvars.json")
 }
 
 /// Whether `name` is hidden, and is not where Terragrunt generates the units of a stack.

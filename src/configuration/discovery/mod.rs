@@ -6,7 +6,8 @@
 //! also needs a `provider` block, a data directory, or a state or variables file of its own, or else
 //! it is a library. The sources of units, the components of stacks and directories of snippets are
 //! root modules only if they have a lock file. So are the templates of Terragrunt stacks, which must
-//! also be readable in place.
+//! also be readable in place. A directory whose files are all linked into others needs a lock file, a
+//! state or a variables file.
 //!
 //! A hidden directory is a root module if git tracks its lock file, and is reported if git cannot
 //! tell. A lock file that git ignores does not mark a module that a `module` block calls. For a

@@ -1,6 +1,6 @@
 //! The last step of the search, which reads the directories and gives each its role.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
@@ -8,7 +8,9 @@ use provender_foundation::address::Tool;
 use provender_foundation::task::parallel_map;
 
 use crate::discovery::call_graph::CallGraph;
-use crate::discovery::candidate::{CandidateDir, DiscoveredRootModule, UnitReferences};
+use crate::discovery::candidate::{
+    CandidateDir, DiscoveredRootModule, UnitReferences, linked_files,
+};
 use crate::discovery::classification::{ClassifiedDirectory, DirectoryRole, RootModuleReason};
 use crate::discovery::entries::{DirEntries, is_skipped_as_hidden};
 use crate::discovery::error::SkippedDirectory;
@@ -28,7 +30,7 @@ impl DiscoveryWalk<'_> {
         let mut graph = CallGraph::new(&Vec::from_iter(&candidates));
 
         // A linter's `init` leaves a lock file in a module, which the team does not commit.
-        let called = graph.called_dirs();
+        let called = self.called_modules(&candidates, &graph);
         let may_be_leftover = |dir: &&CandidateDir| {
             let is_only_marker = dir.reason == RootModuleReason::LockFile;
             (dir.has_lock_file && called.contains(&dir.real))
@@ -74,6 +76,7 @@ impl DiscoveryWalk<'_> {
                 | DirectoryRole::Component(_) => indirect.push(root),
                 DirectoryRole::Included(_)
                 | DirectoryRole::Snippets(_)
+                | DirectoryRole::Linked(_)
                 | DirectoryRole::Called(_)
                 | DirectoryRole::Library => {}
             }
@@ -102,6 +105,28 @@ impl DiscoveryWalk<'_> {
             has_leftover_locks: !leftovers.is_empty(),
             ..self.found
         }
+    }
+
+    /// The directories in which a lock file that git ignores is a leftover. One that only its own examples
+    /// call is a root module in a fresh clone, unless that has a marked directory.
+    fn called_modules(
+        &self,
+        candidates: &[CandidateDir],
+        graph: &CallGraph<'_>,
+    ) -> BTreeSet<PathBuf> {
+        let called = graph.called_dirs();
+        let from_outside = graph.dirs_called_from_outside();
+
+        let marked = || candidates.iter().filter(|dir| dir.reason.is_marker());
+        let may_differ = marked().all(|dir| dir.reason == RootModuleReason::LockFile)
+            && marked().any(|dir| called.contains(&dir.real) && !from_outside.contains(&dir.real));
+        if !may_differ {
+            return called;
+        }
+
+        let locked: Vec<_> = marked().map(|dir| &*dir.real).collect();
+        let ignored = dirs_with_leftover_locks(&*self.search.git, &locked, &[]);
+        if ignored.len() == locked.len() { from_outside } else { called }
     }
 
     /// Forgets the states and variables files below `modules`, and for a check those that a fresh clone
@@ -175,7 +200,9 @@ impl DiscoveryWalk<'_> {
             real: queued.real.clone(),
             reason,
             has_lock_file: entries.has_lock_file,
+            has_root_files: !entries.root_files.is_empty(),
             link: queued.link.clone(),
+            linked_files: linked_files(&queued.real, &entries.links),
             calls,
             unit: unit.as_ref().map(UnitReferences::new).unwrap_or_default(),
             is_empty_unit: !entries.has_config_files

@@ -1,5 +1,7 @@
 //! Root modules, the project file and the choice of the tool, across all commands.
 
+#[cfg(unix)]
+mod ignored_files;
 mod path_arguments;
 #[cfg(unix)]
 pub(super) mod project_file;
