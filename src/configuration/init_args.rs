@@ -117,9 +117,15 @@ pub fn test_dir_arg(environment: &Environment) -> Option<String> {
     flags.iter().rfind(|(flag, _)| flag == "test-directory").map(|(_, dir)| clean_test_dir(dir))
 }
 
-/// Whether the arguments that the environment adds to `init` forbid it to change the lock file.
+/// Whether the arguments that the environment adds to `init` forbid it to change the lock file. If they
+/// cannot be split into words, it is enough that they mention the flag.
 pub fn has_read_only_lock_file(environment: &Environment) -> bool {
-    init_words(environment).is_ok_and(|words| parse_flags(&words).has_read_only_lock_file())
+    if let Ok(words) = init_words(environment) {
+        return parse_flags(&words).has_read_only_lock_file();
+    }
+
+    let mut texts = CLI_ARGS_VARIABLES.into_iter().filter_map(|name| environment.get(name));
+    texts.any(|text| text.contains("-lockfile") && text.contains("readonly"))
 }
 
 /// The directory in which the tools' `init` looks for tests.
@@ -312,6 +318,25 @@ mod tests {
         assert_eq!(result, Ok(["a", "b b", "c"].map(PathBuf::from).to_vec()));
         assert_eq!(dirs("-var 'a", ""), Ok(Vec::new()));
         assert_eq!(dirs("", "-plugin-dir 'a"), Err("TF_CLI_ARGS_init"));
+    }
+
+    #[test]
+    fn read_only_flag_counts_in_arguments_that_cannot_be_split() {
+        for (general, init_args, expected) in [
+            ("", "-lockfile=readonly -backend-config=https://h/?a=1&b=2", true),
+            ("-var a=$(date)", "--lockfile 'readonly'", true),
+            ("-lockfile=readonly", "-var 'a", true),
+            ("", "-backend-config=https://h/?a=1&b=2", false),
+            ("", "-var a=-lockfile=readonly", false),
+        ] {
+            let pairs = [("TF_CLI_ARGS", general), ("TF_CLI_ARGS_init", init_args)];
+            let pairs = pairs.map(|(name, value)| (name.to_owned(), value.to_owned()));
+            assert_eq!(
+                has_read_only_lock_file(&pairs.into_iter().collect()),
+                expected,
+                "{init_args}"
+            );
+        }
     }
 
     #[test]
