@@ -138,7 +138,7 @@ pub(crate) enum Command {
     /// raised, within its major version if possible. Packages come from the same sources as for
     /// `install`, or from their registries with `--no-mirror`. Each package is downloaded once, into
     /// the package cache. If a version is published for only some of the platforms, the others are
-    /// skipped with a warning.
+    /// skipped and named.
     ///
     /// Modules, unless you name providers: records every module that is not local in
     /// `.provender.lock.hcl`, with its source, version, commit or archive digest, and file hash.

@@ -19,7 +19,8 @@ use futures_util::{StreamExt, stream};
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, Hint, LockSuggestion, Suggestion, hint, shell, warning, with_causes,
+    Diagnostic, ErrorKind, Hint, LockSuggestion, Suggestion, hint, notice, shell, warning,
+    with_causes,
 };
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
@@ -339,9 +340,9 @@ impl<'a> LockRun<'a, '_> {
                 {
                     record_error(state, id, &package.error);
                 } else {
-                    // The user has heard of it when the entry was written.
+                    // Only the run that writes the entry can still choose another version.
                     if package.is_final && !state.writes_entry(id) {
-                        tracing::info!("{}", package.warning);
+                        notice!("{}", package.warning);
                     } else {
                         tracing::warn!("{}", package.warning);
                     }

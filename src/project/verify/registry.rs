@@ -11,7 +11,9 @@ use futures_util::{StreamExt, stream};
 use tracing::Instrument;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Classify, Diagnostic, ErrorKind, ReasonKind, with_causes};
+use provender_foundation::diagnostic::{
+    Classify, Diagnostic, ErrorKind, ReasonKind, notice, with_causes,
+};
 use provender_foundation::version::Version;
 use provender_packages::gate::provider_denial;
 use provender_packages::provider::{
@@ -178,7 +180,7 @@ async fn fetch_locked_releases<'l>(
         if !locks.is_empty() {
             record_source_error(results, id, &locks, error);
         } else if error.is_never_built() {
-            tracing::info!("{error}");
+            notice!("{error}");
         } else {
             tracing::warn!("{error}");
         }

@@ -181,10 +181,15 @@ fn missing_platform_is_reported_and_the_rest_is_written() {
     assert!(lock_file.contains(&block(&fixture, "acme/net", "1.0.0", "")));
     assert!(lock_file.contains(&fixture.registry.h1("acme/dns", "2.0.0", LINUX)));
 
-    // Nobody can add the platform, so only the run that writes the entry says so.
+    // Nobody can add the platform, so only the run that writes the entry warns.
     for command in ["lock", "check"] {
         let again = fixture.run([command, "--platform", LINUX, "--platform", MACOS]).expect_code(0);
         assert!(!again.stderr.contains("warning"), "{again}");
+        assert_eq!(again.stderr.matches("is not published for").count(), 1, "{again}");
+
+        let json =
+            fixture.run([command, "--json", "--platform", LINUX, "--platform", MACOS]).json();
+        assert!(json["warnings"].to_string().contains(MACOS), "{json}");
     }
 }
 
@@ -560,8 +565,7 @@ fn commands_agree_on_which_missing_platforms_fail() {
     let expect = |command: &str, platforms: &[&str], code: i32| {
         let line = format!("{command} --platform {}", platforms.join(","));
         let outcome = fixture.cx.run(line.split(' ')).expect_code(code);
-        let is_silent = code == 0 && ["lock --check", "verify --registry"].contains(&command);
-        assert_eq!(outcome.to_string().contains(platforms[0]), !is_silent, "{line}: {outcome}");
+        assert!(outcome.to_string().contains(platforms[0]), "{line}: {outcome}");
     };
 
     for (command, code) in [
