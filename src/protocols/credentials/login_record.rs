@@ -32,6 +32,9 @@ pub(crate) struct RefreshGrant {
     pub(crate) endpoint: String,
     pub(crate) client_id: String,
     pub(crate) refresh_token: String,
+    /// The scope that the endpoint has granted, if it has named one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) scope: Option<String>,
 }
 
 /// When a token ends, and whether its login goes on after that.
@@ -138,6 +141,7 @@ mod tests {
             endpoint: "https://example.com/token".to_owned(),
             client_id: String::new(),
             refresh_token: "refresh".to_owned(),
+            scope: None,
         };
         let login =
             NewLogin { token: Secret::new("new"), expires_in: Some(lifetime), grant: Some(grant) };
@@ -150,6 +154,16 @@ mod tests {
             let record = record(lifetime);
             assert_eq!(record.expires_at - record.due_at(), margin, "{lifetime}");
         }
+    }
+
+    #[test]
+    fn grant_that_was_stored_without_a_scope_is_read() {
+        let stored =
+            r#"{"endpoint":"https://example.com/token","client_id":"","refresh_token":"a"}"#;
+
+        let grant: RefreshGrant = serde_json::from_str(stored).unwrap();
+
+        assert_eq!(serde_json::to_string(&grant).unwrap(), stored);
     }
 
     #[test]

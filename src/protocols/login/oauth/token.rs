@@ -40,14 +40,12 @@ pub(crate) async fn renew_login(
     })?;
     let mut fields = client_id_field(&grant.client_id);
     fields.extend([("grant_type", "refresh_token"), ("refresh_token", &grant.refresh_token)]);
+    // The scope is optional here, but Entra requires it.
+    fields.extend(grant.scope.as_deref().map(|scope| ("scope", scope)));
 
     let response = post(http, &endpoint, &fields).await?;
     match parse_response(&response) {
-        Ok(renewed) => {
-            // Without a new refresh token, the old one stays valid.
-            let login = renewed.into_login(&endpoint, &grant.client_id);
-            Ok(Some(NewLogin { grant: login.grant.or_else(|| Some(grant.clone())), ..login }))
-        }
+        Ok(renewed) => Ok(Some(renewed.into_renewed_login(grant))),
         Err(
             TokenResponseError::Rejected(refusal)
             | TokenResponseError::Redirected { oauth_error: Some(refusal) },
@@ -164,6 +162,8 @@ pub struct TokenResponse {
     /// The lifetime of the token in seconds, if the server specifies it.
     expires_in: Option<u64>,
     refresh_token: Option<Secret>,
+    /// The granted scopes, separated by spaces.
+    scope: Option<String>,
 }
 
 /// Why a token endpoint returned no usable token. No variant contains the response body.
@@ -241,8 +241,21 @@ impl TokenResponse {
             endpoint: endpoint.to_string(),
             client_id: client_id.to_owned(),
             refresh_token: token.expose().to_owned(),
+            scope: self.scope,
         });
         NewLogin { token: self.access_token, expires_in: self.expires_in, grant }
+    }
+
+    /// The login after this response has renewed the grant `old`. Without a new refresh token, the old
+    /// one stays valid. A new one has the scope of the old one (RFC 6749, 6).
+    fn into_renewed_login(self, old: &RefreshGrant) -> NewLogin {
+        let mut grant = old.clone();
+        if let Some(token) = self.refresh_token {
+            token.expose().clone_into(&mut grant.refresh_token);
+        }
+        grant.scope = grant.scope.or(self.scope);
+
+        NewLogin { token: self.access_token, expires_in: self.expires_in, grant: Some(grant) }
     }
 }
 
@@ -280,6 +293,8 @@ struct TokenFields {
     #[serde(deserialize_with = "json::invalid_as_none")]
     refresh_token: Option<String>,
     #[serde(deserialize_with = "json::invalid_as_none")]
+    scope: Option<String>,
+    #[serde(deserialize_with = "json::invalid_as_none")]
     error: Option<String>,
     #[serde(deserialize_with = "json::invalid_as_none")]
     error_description: Option<String>,
@@ -304,6 +319,7 @@ impl TokenFields {
             access_token: field("access_token"),
             expires_in: field("expires_in").map(Seconds::Text),
             refresh_token: field("refresh_token"),
+            scope: field("scope"),
             error: field("error"),
             error_description: field("error_description"),
         }
@@ -333,6 +349,7 @@ impl TokenFields {
             access_token: Secret::new(token),
             expires_in: self.expires_in()?,
             refresh_token: refresh_token.map(Secret::new),
+            scope: self.scope.clone().filter(|scope| !scope.is_empty()),
         })
     }
 

@@ -95,6 +95,41 @@ fn processes_share_one_renewal_and_write_the_refresh_token_nowhere() {
 }
 
 #[test]
+fn renewal_names_the_granted_scope_and_no_other() {
+    let Some((_session, fixture)) = logged_in(1) else { return };
+    let renew = |response: Value| {
+        fixture.registry.clear_requests();
+        respond(&fixture, Reply::json(&response));
+        token(&fixture).expect_code(0);
+        parse_form(&fixture.registry.requests_for(TOKEN_PATH)[0].body).get("scope").cloned()
+    };
+
+    // The login has named no scope, like one that an earlier build has stored.
+    assert_eq!(renew(json!({ "access_token": "second", "scope": "read write" })), None);
+
+    let narrower = json!({ "access_token": "third", "refresh_token": "next", "scope": "read" });
+    for response in [narrower, json!({ "access_token": "fourth" })] {
+        assert_eq!(renew(response).as_deref(), Some("read write"));
+    }
+}
+
+#[test]
+fn first_renewal_names_the_scope_of_the_login() {
+    let Some((_session, fixture)) = logged_in(1) else { return };
+    fixture.oauth.extend_token_response(
+        &json!({ "expires_in": 1, "refresh_token": REFRESH_TOKEN, "scope": "api://registry/read" }),
+    );
+    fixture.log_in();
+    fixture.registry.clear_requests();
+    respond(&fixture, Reply::json(&json!({ "access_token": "second" })));
+
+    assert_eq!(token(&fixture).stdout, "second\n");
+
+    let form = parse_form(&fixture.registry.requests_for(TOKEN_PATH)[0].body);
+    assert_eq!(form["scope"], "api://registry/read");
+}
+
+#[test]
 fn refresh_token_is_replaced_only_by_a_new_one() {
     let Some((_session, fixture)) = logged_in(1) else { return };
 
