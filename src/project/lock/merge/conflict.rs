@@ -60,21 +60,28 @@ impl Conflict {
         Some(Self { path: fs::canonicalize(current).ok()?, text: file.text, has_markers, is_own })
     }
 
-    /// Parses the sides, which are in git's `stages`, or else are the first and the second entries.
+    /// Parses the sides, each with its first and with its second entries. They are in git's `stages`, or
+    /// else both are the file itself.
     pub(super) fn sides<T: Default>(
         &self,
         stages: &StagesByPath,
         parse: impl Fn(&str, RepeatedEntries) -> Result<T, HclFileError>,
-    ) -> Result<Stages<T>, Diagnostic> {
+    ) -> Result<Stages<[T; 2]>, Diagnostic> {
+        let parse_both = |text: &str| -> Result<_, HclFileError> {
+            Ok([
+                parse(text, RepeatedEntries::TakeFirst)?,
+                parse(text, RepeatedEntries::TakeSecond)?,
+            ])
+        };
         if !self.has_markers {
-            let ours = parse(&self.text, RepeatedEntries::TakeFirst)?;
-            let theirs = parse(&self.text, RepeatedEntries::TakeSecond)?;
-            return Ok(Stages { base: T::default(), ours, theirs });
+            let ours = parse_both(&self.text)?;
+            let theirs = parse_both(&self.text)?;
+            return Ok(Stages { ours, theirs, ..Stages::default() });
         }
 
         let Stages { base, ours, theirs } = stages[&self.path].as_ref().map_err(Clone::clone)?;
-        let parse_side = |text, side| {
-            parse(text, RepeatedEntries::Refuse).map_err(|error| {
+        let parse_side = |text: &str, side: &str| {
+            parse_both(text).map_err(|error| {
                 let message = format!("cannot read {side} side of `{}`", self.path.user_display());
                 Diagnostic::from(error).context(message).hint(RESTORE_HINT)
             })
@@ -82,7 +89,7 @@ impl Conflict {
 
         // Git merges several ancestors into one, which may have markers of its own.
         Ok(Stages {
-            base: parse(base, RepeatedEntries::Refuse).unwrap_or_default(),
+            base: parse_both(base).unwrap_or_default(),
             ours: parse_side(ours, "our")?,
             theirs: parse_side(theirs, "their")?,
         })

@@ -3,13 +3,15 @@
 //! After a merge and one `lock`, each entry is one that a side had, unless neither side's fits. It
 //! also has the platforms that a side has added.
 //!
-//! `conflict` finds the files, `stages` reads their sides and their ancestor from git, and `entries`
-//! merges them. `root` then holds the result against the merged configuration. The run writes each
-//! file once, at its end, so that another try after a failure still has both sides. Nothing is added
-//! to git's index.
+//! `conflict` finds the files, and `stages` reads their sides and their ancestor from git. `repeated`
+//! and `renames` give each side one entry under each key, and `entries` merges them. `root` then holds
+//! the result against the merged configuration. The run writes each file once, at its end, so that
+//! another try after a failure still has both sides. Nothing is added to git's index.
 
 mod conflict;
 mod entries;
+mod renames;
+mod repeated;
 mod root;
 mod stages;
 

@@ -26,10 +26,14 @@ use crate::hash_owners::COMMON_PLATFORMS;
 use crate::lock::merge::MergedFile;
 use crate::lock::merge::conflict::{Conflict, Conflicts, provider_parser};
 use crate::lock::merge::entries::{Entry, MergedEntries, ProviderEntries};
+use crate::lock::merge::renames::{ModuleEntries, describe_lost_changes, follow_renames};
+use crate::lock::merge::repeated::{SplitStages, split_repeated};
 use crate::lock::merge::stages::{Stages, StagesByPath};
 use crate::lock::platforms::PlatformDetector;
 use crate::lock::run::LockRequest;
-use crate::resolve::{RejectedVersions, ResolvedRoot, Resolver, VersionOverrides, downgrade_error};
+use crate::resolve::{
+    CallPackage, RejectedVersions, ResolvedRoot, Resolver, VersionOverrides, downgrade_error,
+};
 use crate::roots::ConfiguredRoot;
 
 /// Whether the second of two commits is the descendant; `None` if they are unrelated.
@@ -64,8 +68,12 @@ pub(super) struct RootMerge<'m> {
     frame: ProviderLocks,
     providers: MergedEntries<ProviderAddr, Arc<ProviderLock>>,
     provider_stages: Stages<ProviderEntries>,
+    /// The providers that the file or one of its sides has twice.
+    repeated_providers: BTreeSet<ProviderAddr>,
     modules: MergedEntries<CallKey, LockedModule>,
-    module_stages: Stages<BTreeMap<CallKey, LockedModule>>,
+    module_stages: Stages<ModuleEntries>,
+    /// The entries of the calls in the merged configuration, once that has been read.
+    fitted_modules: ModuleEntries,
     /// The entries that may belong to a call with another name: those that have lost, and those that a
     /// side has added.
     fallback: ModuleLock,
@@ -82,15 +90,17 @@ impl<'m> RootMerge<'m> {
 
         let sides =
             provider_file.as_ref().map(|file| file.sides(stages, provider_parser(&root.module)));
-        let Stages { base, ours, theirs } = sides.transpose()?.unwrap_or_default();
+        let sides = sides.transpose()?.unwrap_or_default();
+        let [base, ours, theirs] = [&sides.base[0], &sides.ours[0], &sides.theirs[0]];
         let frame = ProviderLocks {
             providers: ProviderEntries::new(),
-            header: changed(&base.header, ours.header, theirs.header),
-            other_blocks: changed(&base.other_blocks, ours.other_blocks, theirs.other_blocks),
+            header: *changed(&base.header, &ours.header, &theirs.header),
+            other_blocks: changed(&base.other_blocks, &ours.other_blocks, &theirs.other_blocks)
+                .clone(),
         };
 
-        let entries =
-            Stages { base: base.providers, ours: ours.providers, theirs: theirs.providers };
+        let SplitStages { stages: entries, repeated: repeated_providers } =
+            split_repeated(sides.map(|side| side.map(|locks| locks.providers)))?;
         let provider_stages = entries.with_common_entries();
         let mut providers = MergedEntries::new(&provider_stages);
         if let Some((addr, file)) =
@@ -102,7 +112,8 @@ impl<'m> RootMerge<'m> {
 
         let parse = |text: &str, repeated| Ok(ModuleLock::parse_side(text, repeated)?.calls);
         let sides = module_file.as_ref().map(|file| file.sides(stages, parse));
-        let module_stages = sides.transpose()?.unwrap_or_default().with_common_entries();
+        let entries = split_repeated(sides.transpose()?.unwrap_or_default())?.stages;
+        let module_stages = follow_renames(entries).with_common_entries();
         let modules = MergedEntries::new(&module_stages);
 
         let mut fallback = ModuleLock { calls: modules.chosen.clone() };
@@ -114,8 +125,10 @@ impl<'m> RootMerge<'m> {
             frame,
             providers,
             provider_stages,
+            repeated_providers,
             modules,
             module_stages,
+            fitted_modules: ModuleEntries::new(),
             fallback,
         })
     }
@@ -142,6 +155,16 @@ impl<'m> RootMerge<'m> {
         };
         self.check_contents(&resolved, run)?;
 
+        for (key, called) in resolved.calls() {
+            let entry = match &called.package {
+                CallPackage::Hashed(entry) => Some(entry),
+                CallPackage::Installed | CallPackage::Unread | CallPackage::Failed { .. } => {
+                    self.modules.chosen.get(key)
+                }
+            };
+            self.fitted_modules.extend(entry.map(|entry| (key.clone(), entry.clone())));
+        }
+
         for addr in self.providers_to_swap(&resolved, run).await? {
             self.providers.take_alternative(addr);
         }
@@ -154,12 +177,14 @@ impl<'m> RootMerge<'m> {
         &self,
         detector: &PlatformDetector<'_>,
     ) -> Result<(), Diagnostic> {
-        let [Some(file @ Conflict { has_markers: false, .. }), _] = self.conflicts else {
-            return Ok(());
-        };
+        let [Some(file), _] = self.conflicts else { return Ok(()) };
 
-        for (addr, chosen) in &self.providers.chosen {
-            let [None, Some(ours), Some(theirs)] = self.provider_stages.get(addr) else { continue };
+        for addr in &self.repeated_providers {
+            let ([None, Some(ours), Some(theirs)], Some(chosen)) =
+                (self.provider_stages.get(addr), self.providers.chosen.get(addr))
+            else {
+                continue;
+            };
             let mut differing = ProviderLock::clone(chosen);
             differing
                 .hashes
@@ -239,9 +264,10 @@ impl<'m> RootMerge<'m> {
         platforms: BTreeSet<Platform>,
     ) -> BTreeMap<PathBuf, Rc<MergedFile>> {
         let provider_losses = self.providers.describe_losses(|addr, _| format!("`{addr}`"));
-        let module_losses = self
+        let mut module_losses = self
             .modules
             .describe_losses(|_, entry| module_fact(entry.source.as_str(), None, "").subject);
+        module_losses.extend(describe_lost_changes(&self.module_stages, &self.fitted_modules));
         let details = [
             (provider_losses, platforms, ModuleLock::default()),
             (module_losses, BTreeSet::new(), self.fallback.clone()),
@@ -503,8 +529,8 @@ fn added_hashes(
 }
 
 /// The side that differs from `base`, or ours if both do.
-fn changed<T: PartialEq>(base: &T, ours: T, theirs: T) -> T {
-    if ours == *base { theirs } else { ours }
+fn changed<'s, T: PartialEq>(base: &T, ours: &'s T, theirs: &'s T) -> &'s T {
+    if ours == base { theirs } else { ours }
 }
 
 fn is_denial(error: &Diagnostic) -> bool {

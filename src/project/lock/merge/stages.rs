@@ -23,6 +23,12 @@ pub(super) struct Stages<T> {
     pub(super) theirs: T,
 }
 
+impl<T> Stages<T> {
+    pub(super) fn map<U>(self, convert: impl Fn(T) -> U) -> Stages<U> {
+        Stages { base: convert(self.base), ours: convert(self.ours), theirs: convert(self.theirs) }
+    }
+}
+
 /// The texts of each file by its real path, or why git does not have them.
 pub(super) type StagesByPath = BTreeMap<PathBuf, Result<Stages<String>, Diagnostic>>;
 

@@ -4,6 +4,8 @@ use std::fs;
 
 use insta::assert_snapshot;
 
+use provender_configuration::lockfile::ModuleLock;
+use provender_foundation::address::CallKey;
 use provender_test_support::fixtures::basic::{Fixture, net_with_versions, run_line};
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::names::{HOST, LINUX, LOCK_FILE, MACOS, MODULE_LOCK};
@@ -187,6 +189,104 @@ fn renamed_call_gets_the_upgrade_of_the_other_side() {
 
         assert!(!outcome.stderr.contains("warning"), "{outcome}");
         assert_locked(&fixture, "1.1.0");
+    }
+}
+
+/// Writes and locks calls of `acme/far/any`, from pairs of name and constraint.
+fn lock_calls(fixture: &Fixture, calls: &[(&str, &str)]) {
+    write_calls(fixture, calls);
+    run_line(fixture, "lock --allow-downgrade").expect_code(0);
+}
+
+fn write_calls(fixture: &Fixture, calls: &[(&str, &str)]) {
+    let source = format!("{HOST}/acme/far/any");
+    let blocks = calls.iter().map(|(name, constraint)| versioned_call(name, &source, constraint));
+    fixture.cx.write("far.tf", blocks.collect::<String>());
+}
+
+fn locked_pin(fixture: &Fixture, key: &str) -> String {
+    let lock = ModuleLock::parse(&fixture.cx.read(MODULE_LOCK)).unwrap();
+    lock.calls[&key.parse::<CallKey>().unwrap()].pin()
+}
+
+#[test]
+fn change_of_one_side_follows_a_rename_unless_the_new_call_rules_it_out() {
+    for (changed, constraint, expected) in
+        [("1.2.0", "~> 1.0", "1.2.0"), ("1.0.0", "~> 1.0", "1.0.0"), ("1.2.0", "< 1.2", "1.1.0")]
+    {
+        for command in ["merge", "rebase"] {
+            let fixture = checkout();
+            lock_calls(&fixture, &[("far", "1.1.0")]);
+            let rename = || lock_calls(&fixture, &[("near", constraint)]);
+            conflict(&fixture, command, rename, || lock_calls(&fixture, &[("far", changed)]));
+            write_calls(&fixture, &[("near", constraint)]);
+
+            let outcome = run_line(&fixture, "lock").expect_code(0);
+
+            assert_eq!(locked_pin(&fixture, "near"), expected, "{outcome}");
+            assert_eq!(outcome.stderr.contains("is ruled out"), expected != changed, "{outcome}");
+        }
+    }
+}
+
+#[test]
+fn moved_branch_follows_the_rename_of_the_module_that_calls_it() {
+    let modules = git_checkout();
+    let fixture = &modules.base;
+    let net = modules.repository("net");
+    net.commit([("main.tf", "# base")], "base");
+    let source = net.source("?ref=main");
+    fixture.cx.write("parent/main.tf", call("one", &source) + &call("two", &source));
+    let lock = |name: &str, line: &str| {
+        fixture.cx.write("main.tf", call(name, "./parent"));
+        run_line(fixture, line).expect_code(0);
+    };
+    lock("old", "lock");
+    let newest = net.commit([("main.tf", "# newer")], "tip");
+
+    conflict(fixture, "merge", || lock("new", "lock"), || lock("old", "lock --upgrade"));
+    lock("new", "lock");
+
+    for key in ["new.one", "new.two"] {
+        assert!(newest.starts_with(&locked_pin(fixture, key)), "{key}");
+    }
+}
+
+#[test]
+fn version_is_printed_if_a_rename_cannot_be_told() {
+    let fixture = checkout();
+    lock_calls(&fixture, &[("a", "1.0.0"), ("b", "1.0.0")]);
+    let rename = || lock_calls(&fixture, &[("c", "~> 1.0")]);
+    conflict(&fixture, "merge", rename, || lock_calls(&fixture, &[("a", "1.1.0"), ("b", "1.0.0")]));
+    write_calls(&fixture, &[("c", "~> 1.0")]);
+
+    let outcome = run_line(&fixture, "lock").expect_code(0);
+
+    assert_eq!(locked_pin(&fixture, "c"), "1.0.0");
+    assert_snapshot!(outcome.stderr.lines().find(|line| line.starts_with("note")).unwrap(), @"note: a side has locked module `registry.example.test/acme/far/any` at 1.1.0 for the call `a`, which is gone; the new call `c` has 1.0.0");
+}
+
+#[test]
+fn side_with_a_repeated_entry_is_read() {
+    for (repeated, other, expected) in [("1.2.0", "1.1.0", "1.2.0"), ("1.1.0", "1.3.0", "1.3.0")] {
+        let fixture = checkout();
+        lock_at(&fixture, repeated);
+        let added = texts(&fixture);
+        lock_at(&fixture, "1.0.0");
+        let repeat = || {
+            for (name, text) in [LOCK_FILE, MODULE_LOCK].into_iter().zip(&added) {
+                // The comment makes git see a conflict in the line that the other side changes.
+                fixture
+                    .cx
+                    .write(name, fixture.cx.read(name).replace("\"1.0.0\"", "\"1.0.0\" # ours"));
+                repeat_entries(&fixture, name, text);
+            }
+        };
+        conflict(&fixture, "merge", repeat, || lock_at(&fixture, other));
+
+        run_line(&fixture, "lock").expect_code(0);
+
+        assert_locked(&fixture, expected);
     }
 }
 

@@ -1,7 +1,8 @@
 //! Two branches edit and lock at random, and git merges their lock files.
 //!
 //! After one `lock`, each entry must be one that a branch had, with the platforms of both, and no
-//! provider may go back unasked. A first `lock` that fails or is killed must not change that.
+//! provider may go back unasked. A change that only one branch has made wins, also over a rename; if that
+//! cannot be told, the lost version is printed. A first `lock` that fails or is killed changes none of that.
 //! `PROVENDER_MERGES` is the number of histories, and `PROVENDER_MERGE_SEED` the first seed.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -180,6 +181,20 @@ impl Checkout {
         }
     }
 
+    fn rename(&self, configuration: &mut Configuration, id: &str, random: &mut StdRng) {
+        let name = [format!("{id}_new"), format!("new_{id}")].choose(random).unwrap().clone();
+        configuration.get_mut(id).unwrap().name = name;
+        self.lock(configuration);
+    }
+
+    /// Moves the call `id` to a newer version in the module lock alone.
+    fn upgrade(&self, configuration: &Configuration, id: &'static str) {
+        let minor = self.entries().unwrap()[id].minor + 1;
+        let mut exact = configuration.clone();
+        exact.get_mut(id).unwrap().allowed = minor..=minor;
+        self.lock(&exact);
+    }
+
     fn change(&self, configuration: &mut Configuration, random: &mut StdRng) {
         let calls = *[&REGISTRY_CALLS[..], &REGISTRY_CALLS, &GIT_CALLS].choose(random).unwrap();
         let existing: Vec<_> =
@@ -194,12 +209,7 @@ impl Checkout {
                 self.run(&format!("lock --platform {platform}")).expect_code(0);
             }
             (4 | 5, Some(_)) => self.pin(configuration, &existing, random),
-            (6 | 7, Some(id)) => {
-                let name =
-                    [format!("{id}_new"), format!("new_{id}")].choose(random).unwrap().clone();
-                configuration.get_mut(id).unwrap().name = name;
-                self.lock(configuration);
-            }
+            (6 | 7, Some(id)) => self.rename(configuration, id, random),
             (8, Some(id)) => {
                 configuration.remove(id);
                 self.lock(configuration);
@@ -283,9 +293,35 @@ struct History<'h> {
     /// Whether git has left markers in the dependency lock file, and in the module lock.
     has_markers: [bool; 2],
     allows_downgrade: bool,
+    /// What `lock` has printed; `None` if an earlier, killed one may have written the files.
+    output: Option<String>,
 }
 
 impl History<'_> {
+    /// The entry of the call `id`, if only one side has changed it.
+    fn only_change(&self, id: &str) -> Option<&LockEntry> {
+        let old = self.base.entry(id)?;
+        let sides = [self.sides[0].entry(id)?, self.sides[1].entry(id)?];
+
+        let changed: Vec<_> = sides.into_iter().filter(|side| side.pin != old.pin).collect();
+        (changed.len() == 1).then(|| changed[0])
+    }
+
+    /// Whether the lock files show which name the call `id` has got. They do not after a clean merge, if
+    /// its change has come with a new name, or if a side has lost another call with the same entry.
+    fn shows_rename(&self, id: &str) -> bool {
+        let old = &self.base.entries[id];
+        let is_clear = |side: &Branch| {
+            let is_gone = |(name, entry): &(&String, &LockEntry)| {
+                entry.pin == old.pin && !side.entries.contains_key(*name)
+            };
+            let is_unchanged = side.entry(id).is_some_and(|entry| entry.pin == old.pin);
+            side.configuration[id].name == id
+                || (is_unchanged && self.base.entries.iter().filter(is_gone).count() == 1)
+        };
+        self.has_markers[1] && self.sides.iter().all(is_clear)
+    }
+
     /// How the entry of `id` among the `merged` ones breaks the law, if it does.
     fn violation(&self, id: &str, dependency: &Dependency, merged: &Entries) -> Option<&str> {
         let entry = &merged[&dependency.name];
@@ -313,8 +349,16 @@ impl History<'_> {
         let is_lowered = sides.iter().any(|side| old.is_some_and(|old| side.minor < old.minor));
         let is_downgrade = is_provider && sides.iter().any(|side| entry.minor < side.minor);
 
+        let lost = self.only_change(id).filter(|change| fits(change) && change.pin != entry.pin);
+        let is_unprinted =
+            |lost: &LockEntry| self.output.as_ref().is_some_and(|text| !text.contains(&lost.pin));
+
         if has_fitting && !is_known {
             Some("is new, although the entry of a side fits")
+        } else if !is_provider && lost.is_some() && self.shows_rename(id) {
+            Some("has lost the change of one side")
+        } else if !is_provider && lost.is_some_and(is_unprinted) {
+            Some("has lost the change of one side in silence")
         } else if is_downgrade && !is_lowered && !self.allows_downgrade {
             Some("has gone back")
         } else if sides.iter().any(|side| !side.platforms.is_subset(&entry.platforms)) {
@@ -329,10 +373,19 @@ impl History<'_> {
 /// has gone wrong.
 fn merge(checkout: &Checkout, base: &Branch, random: &mut StdRng) -> Result<bool, String> {
     let dir = checkout.fixture.base.cx.work_dir();
+    // In a third of the histories, one side renames a call that the other one upgrades.
+    let call = *["a", "c", "d", "f"].choose(random).unwrap();
+    let renaming = [Some("theirs"), Some("ours"), None, None, None, None].choose(random).unwrap();
+
     let sides = ["theirs", "ours"].map(|name| {
         git(&dir, &["checkout", "--quiet", "--force", "-B", name, "main"]);
         let mut configuration = base.configuration.clone();
-        for _ in 0..random.random_range(1..4) {
+        match renaming {
+            Some(side) if *side == name => checkout.rename(&mut configuration, call, random),
+            Some(_) => checkout.upgrade(&configuration, call),
+            None => checkout.change(&mut configuration, random),
+        }
+        for _ in 0..random.random_range(0..3) {
             checkout.change(&mut configuration, random);
         }
         checkout.commit(configuration)
@@ -353,19 +406,22 @@ fn merge(checkout: &Checkout, base: &Branch, random: &mut StdRng) -> Result<bool
     }
     let before = checkout.texts();
     let mut outcome = checkout.run("lock");
+    let mut output = outcome.to_string();
     let allows_downgrade = outcome.code == exit_code::DIFFERENCE;
     if allows_downgrade {
         if before == texts {
             check_failure()?;
         }
         outcome = checkout.run("lock --allow-downgrade");
+        output += &outcome.to_string();
     }
     if outcome.code != 0 || checkout.run("lock --check").code != 0 {
         return Err(format!("`lock` has not finished the merge: {outcome}"));
     }
 
     let has_markers = texts.each_ref().map(|text| text.contains("<<<<<<<"));
-    let history = History { base, sides, has_markers, allows_downgrade };
+    let output = (before == texts).then_some(output);
+    let history = History { base, sides, has_markers, allows_downgrade, output };
     let merged = checkout.entries().unwrap();
     for (id, dependency) in &configuration {
         if let Some(violation) = history.violation(id, dependency, &merged) {
