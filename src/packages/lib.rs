@@ -17,5 +17,6 @@ pub mod cache;
 pub mod context;
 pub mod gate;
 pub mod module;
+mod outage;
 pub mod provider;
 pub mod report;

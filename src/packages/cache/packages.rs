@@ -38,7 +38,7 @@ use crate::cache::dir_hashes::DirHashCache;
 use crate::cache::error::{CacheError, CacheLimitation};
 use crate::cache::layout::{CacheLayout, list_digests, list_names, read_json};
 use crate::cache::record::CacheRecord;
-use crate::provider::verify::{ChecksumFiles, ContentHashes};
+use crate::provider::verify::{ContentHashes, PublishedHashes};
 
 /// Backup programs skip directories that contain this file.
 const CACHEDIR_TAG_NAME: &str = "CACHEDIR.TAG";
@@ -285,14 +285,14 @@ impl PackageCache {
         if self.is_untrusted() { None } else { self.read_record(digest) }
     }
 
-    /// The signed checksums with which a registry has described the archive `digest` as package `id`.
-    /// Blocks the thread.
-    pub(crate) fn checksum_files(
+    /// The hashes with which a source has described the archive `digest` as package `id`. Blocks the
+    /// thread.
+    pub(crate) fn published_hashes(
         &self,
         id: &PackageId,
         digest: Sha256Digest,
-    ) -> Option<Box<ChecksumFiles>> {
-        self.trusted_record(digest)?.verification(id)?.published.files.clone()
+    ) -> Option<PublishedHashes> {
+        Some(self.trusted_record(digest)?.verification(id)?.published.clone())
     }
 
     /// The record of an archive, trusted or not. A record that is damaged or about another archive

@@ -209,6 +209,7 @@ impl RunContext<'_> {
             uncataloged: UncatalogedModules::Fail,
             is_behind_mirror: sources.is_behind_mirror(),
             cache_limitation: sources.cache_limitation,
+            outlasts_outage: sources.outage_cache.is_some(),
             registry: (!sources.is_offline).then(|| {
                 let discovery = Arc::clone(&sources.discovery);
                 ModuleRegistryClient::new(sources.http.clone(), discovery, sources.retry)

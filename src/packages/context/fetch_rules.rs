@@ -36,8 +36,8 @@ pub struct FetchRules<'a> {
     pub follows_network_mirror: bool,
     /// Whether a trusted package cache can replace the sources in an offline run.
     pub works_from_cache: bool,
-    /// Whether the cache's signed checksums stand in for a host that is down. A check must see the
-    /// publisher's own (promise 3).
+    /// Whether the cache stands in for a host of checksums or repositories that is down. A check must
+    /// see what the publisher has (promise 3).
     pub outlasts_outage: bool,
     /// Whether the command may start although the directory of its mirror does not exist.
     pub allows_missing_mirror: bool,
@@ -124,7 +124,7 @@ impl<'a> FetchRules<'a> {
         allows_missing_mirror: false,
     };
 
-    /// Like [`Self::INSTALL`], for the commands that install providers, and check nothing else.
+    /// Like [`Self::INSTALL`], for the commands that install packages, and check nothing else.
     pub const INSTALL_DESPITE_OUTAGE: Self = Self { outlasts_outage: true, ..Self::INSTALL };
 
     /// Fetches from where Terragrunt does by itself. It knows no mirror, only the user's settings for git.

@@ -11,12 +11,14 @@ mod policy;
 
 use std::ops::Deref;
 
+use jiff::Timestamp;
+
 use provender_foundation::address::{ProviderAddr, Release};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::Version;
 use provender_settings::{BlockedRelease, ReleaseRules};
 
-use crate::provider::{PackageSource, PolicySource};
+use crate::provider::{PackageSource, PolicySource, SourceError};
 
 pub use mirror_denials::MirrorDenials;
 pub(crate) use policy::with_min_age_hint;
@@ -199,7 +201,7 @@ pub async fn admit_provider(
     let release = Release::provider(addr, version);
     let denials = async { Ok(source.denials(addr, version).await?) };
     let date = async {
-        let released = source.release_date(addr, version).await.map_err(|error| {
+        let released = deciding_date(source, addr, version).await.map_err(|error| {
             with_min_age_hint(error)
                 .context(format!("cannot find out when `{addr}` {version} was released"))
         })?;
@@ -213,12 +215,27 @@ pub async fn admit_provider(
     source.policy().gate(&release, purpose, denials).await?.admit(release, purpose, date).await
 }
 
+/// The date by which the age rules decide about a version of a provider. One that the registry's own date
+/// holds back needs no signature, whose host may be down.
+async fn deciding_date(
+    source: &PolicySource,
+    addr: &ProviderAddr,
+    version: &Version,
+) -> Result<Option<Timestamp>, SourceError> {
+    if let Some(limit) = source.policy().rules.age_limit(&Release::provider(addr, version))
+        && let Some(earliest) = source.earliest_release_date(addr, version).await?
+        && limit.block_reason(earliest, Timestamp::now()).is_some()
+    {
+        return Ok(Some(earliest));
+    }
+    source.release_date(addr, version).await
+}
+
 #[cfg(test)]
 mod tests {
     use std::cell::RefCell;
 
     use futures_util::FutureExt;
-    use jiff::Timestamp;
 
     use provender_settings::{BlockReason, ProjectFile};
 

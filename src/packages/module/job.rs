@@ -34,6 +34,9 @@ pub struct ModuleJob {
     pub preferred: Option<ModuleVersion>,
     /// A version whose major version is preferred, if `preferred` cannot be selected.
     pub preferred_major: Option<ModuleVersion>,
+    /// Whether a cached release will do while its git host is down. It will not for an upgrade, or for
+    /// a new lock entry.
+    pub outlasts_outage: bool,
 }
 
 impl ModuleJob {
@@ -50,6 +53,7 @@ impl ModuleJob {
             previous: None,
             preferred: None,
             preferred_major: None,
+            outlasts_outage: false,
         }
     }
 

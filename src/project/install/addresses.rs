@@ -67,7 +67,7 @@ async fn install_registry_module(
         dir,
     };
 
-    let clients = context.clients(FetchRules::INSTALL)?;
+    let clients = context.clients(FetchRules::INSTALL_DESPITE_OUTAGE)?;
     let reporter = context.reporter();
     let cache = context.writable_cache();
 

@@ -19,7 +19,7 @@ use tokio::time::Instant;
 use url::Url;
 
 use provender_foundation::address::short_repository;
-use provender_foundation::diagnostic::{ErrorKind, shell};
+use provender_foundation::diagnostic::{ErrorKind, RequestFailure, shell};
 use provender_foundation::process::{
     ProcessTree, acquire_terminal, is_terminal_shared, without_terminal,
 };
@@ -257,7 +257,8 @@ impl GitWorkspace {
         }
 
         let error = format!("stopped {git}: the server sent nothing for {seconds} {unit}");
-        ErrorKind::Remote.error(error).hint(STALL_HINT).into()
+        let failure = RequestFailure { server: String::new(), status: None, is_transient: true };
+        ErrorKind::Remote.error(error).hint(STALL_HINT).with_request_failure(Some(failure)).into()
     }
 
     #[expect(clippy::disallowed_methods, reason = "every run of git starts here")]

@@ -38,6 +38,21 @@ const BROKEN_CONNECTION: [&str; 12] = [
     "unexpected eof while reading",
 ];
 
+/// How git, ssh and curl report a host that they cannot reach, also behind a proxy.
+const NO_CONNECTION: [&str; 11] = [
+    "Could not resolve ",
+    "unable to look up ",
+    "Failed to connect to ",
+    "Connection refused",
+    "Network is unreachable",
+    "No route to host",
+    "timed out",
+    "Operation too slow",
+    "kex_exchange_identification",
+    "CONNECT tunnel failed, response 5",
+    "Received HTTP code 5",
+];
+
 /// The status of a failed request in a message of git.
 static HTTP_STATUS: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new("(?:returned error:|RPC failed; HTTP) ([3-5][0-9]{2})")
@@ -77,10 +92,12 @@ impl Classify for GitError {
                     classification.hints = vec![hint.clone().into()];
                 }
 
-                let failure = self.http_status().map(|status| RequestFailure {
+                let status = self.http_status();
+                let is_transient = self.is_transient() || self.is_unreachable();
+                let failure = (status.is_some() || is_transient).then(|| RequestFailure {
                     server: String::new(),
-                    status: Some(status),
-                    is_transient: self.is_transient(),
+                    status,
+                    is_transient,
                 });
                 classification.with_request_failure(failure)
             }
@@ -226,6 +243,16 @@ impl GitError {
         }
     }
 
+    /// Whether no connection to the host has come about.
+    fn is_unreachable(&self) -> bool {
+        let Self::Failed { stderr, .. } = self else { return false };
+
+        GitErrorKind::from_stderr(stderr) == GitErrorKind::Server
+            && self.http_status().is_none()
+            && !self.may_need_prompt()
+            && NO_CONNECTION.iter().any(|pattern| stderr.contains(pattern))
+    }
+
     /// The status with which a web server has made git fail.
     fn http_status(&self) -> Option<u16> {
         let Self::Failed { stderr, .. } = self else { return None };
@@ -362,6 +389,26 @@ mod tests {
             ("fatal: Authentication failed for 'https://h/a'", false),
         ] {
             assert_eq!(failed(stderr).is_transient(), expected, "{stderr}");
+        }
+    }
+
+    #[test]
+    fn host_that_is_down_is_told_from_one_that_refuses() {
+        for (stderr, expected) in [
+            ("The requested URL returned error: 503", true),
+            ("fatal: unable to access 'https://h/a': Could not resolve host: h", true),
+            ("fatal: unable to access 'https://h/a': Failed to connect to h port 443", true),
+            ("ssh: connect to host h port 22: Connection timed out", true),
+            ("fatal: unable to access 'https://h/a': CONNECT tunnel failed, response 502", true),
+            ("fatal: unable to access 'https://h/a': CONNECT tunnel failed, response 403", false),
+            ("remote: your session timed out; The requested URL returned error: 403", false),
+            ("fatal: repository 'https://h/a.git/' not found", false),
+            ("ERROR: Your account is suspended; fatal: Could not read from remote", false),
+            ("fatal: unable to access 'https://h/': server certificate verification failed", false),
+        ] {
+            let error = Diagnostic::from(failed(stderr));
+            let is_outage = error.request_failure().is_some_and(|failure| failure.is_transient);
+            assert_eq!(is_outage, expected, "{stderr}");
         }
     }
 

@@ -306,7 +306,7 @@ impl GitSource {
     }
 
     /// The address to fetch from as a URL, without the login.
-    pub(crate) fn fetch_url(&self) -> Option<Url> {
+    pub fn fetch_url(&self) -> Option<Url> {
         // For git, `https:/HOST` is a path on the ssh server `https`.
         let address = self.fetch_address.as_deref().filter(|address| address.contains("://"));
         let address = address.and_then(|address| Url::parse(address).ok());

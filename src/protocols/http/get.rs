@@ -56,6 +56,9 @@ pub struct DocumentRequest<'a> {
     pub max_redirects: usize,
     /// How often to try again after a transient error.
     pub retry: RetryPolicy,
+    /// Whether the caller can do without the response. Such a request is sent once, and does not wait
+    /// for the end of a rate limit that other requests have met.
+    pub has_fallback: bool,
     /// Added to the timeout for the whole document, if it is known to be large. Such a document is
     /// requested over HTTP/1.1.
     pub extra_timeout: Duration,
@@ -74,6 +77,7 @@ impl DocumentRequest<'_> {
             overflow: OverflowPolicy::Fail,
             max_redirects: 10,
             retry: RetryPolicy::none(),
+            has_fallback: false,
             extra_timeout: Duration::ZERO,
         }
     }
@@ -124,6 +128,10 @@ impl Client {
         request: &DocumentRequest<'_>,
     ) -> Result<Response, HttpError> {
         let outgoing = request.to_outgoing(method, body)?;
+        if request.has_fallback {
+            return self.get_once(&outgoing, request).await;
+        }
+
         let mut attempts = Attempts::new(self, &request.url, request.retry);
 
         loop {

@@ -8,6 +8,7 @@ mod matrix;
 mod concurrency;
 mod disks;
 mod documents;
+mod git_outage;
 mod outage;
 mod packages;
 mod rate_limits;

@@ -1,22 +1,23 @@
 //! A warm cache outlasts an outage of the host of the checksums, and installs nothing else for it.
 
 use std::fs;
+use std::time::Duration;
 
 use provender_test_support::fixtures::basic::{
-    DAY, Fixture, net_for_two_platforms, net_with_one_version, run_line,
+    DAY, Fixture, net_for_two_platforms, net_with_one_version, required_providers, run_line,
 };
 use provender_test_support::fixtures::faults::Route;
 use provender_test_support::fixtures::names::{
-    HOST, LINUX, LOCK_FILE, MACOS, NET_ADDRESS, TOFU_HOST,
+    HOST, LINUX, LOCK_FILE, MACOS, NET_ADDRESS, TERRAFORM_HOST, TOFU_HOST,
 };
 use provender_test_support::registry::{Dialect, paths};
 use provender_test_support::signing::Signer;
 use provender_test_support::{
-    Fault, Outcome, ProviderSpec, Signing, TestRegistry, exit_code, tree,
+    Fault, Outcome, ProviderSpec, Reply, Signing, TestRegistry, exit_code, tree,
 };
 use serde_json::json;
 
-const WARNING: &str = "so the cached checksums are used";
+const WARNING: &str = "so the cached checksums and modules are used";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum State {
@@ -51,27 +52,94 @@ fn lock_file(fixture: &Fixture, dir: &str) -> Option<String> {
 fn fail_files(fixture: &Fixture, status: u16) {
     fixture.registry.intercept(move |request| {
         let is_file = request.path().starts_with("/archives/");
-        is_file.then(|| provender_test_support::Reply::status(status))
+        is_file.then(|| Reply::status(status))
     });
 }
 
-fn set_state(fixture: &Fixture, route: Route, state: State) {
-    let fault = match (state, route) {
-        (State::Up, _) => return,
-        (State::Down, _) => Fault::status(503),
-        (State::Limited, _) => Fault::retry_after(429, "3600"),
-        (State::Wrong, Route::Metadata) => {
-            return fixture.registry.publish(&net_with_one_version().wrong_shasum());
+/// What the root modules of a table require, and which rules they have.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Subject {
+    Signed,
+    /// OpenTofu's registry lists no key.
+    Unsigned,
+    /// A newer release is held back by `min_age`, and the registry states its date.
+    HeldBack,
+    /// The release is denied after it was cached.
+    Denied,
+}
+
+impl Subject {
+    fn provider(self) -> ProviderSpec {
+        match self {
+            Self::Signed | Self::Denied => net_with_one_version(),
+            Self::Unsigned => net_with_one_version().signing(Signing::NoKeys),
+            Self::HeldBack => net_with_one_version().age(30 * DAY).version("1.1.0"),
         }
-        (State::Wrong, _) => Fault::WrongBytes,
-    };
-    fixture.registry.fault(&route.path(), fault);
+    }
+
+    fn host(self) -> &'static str {
+        match self {
+            Self::Signed | Self::Denied => HOST,
+            Self::Unsigned => TOFU_HOST,
+            Self::HeldBack => TERRAFORM_HOST,
+        }
+    }
+
+    /// A fixture in which `first` has installed the provider.
+    fn warm(self) -> Fixture {
+        let dialect = if self == Self::Unsigned { Dialect::OpenTofu } else { Dialect::Terraform };
+        let registry = TestRegistry::builder().dialect(dialect).provider(self.provider());
+        let mut fixture = Fixture::from_builder(registry).locking_only_linux();
+        fixture.cx.config(&fixture.registry.host_block(self.host()));
+        fixture.cx.env("PROVENDER_RETRY_DELAY", "1ms");
+        fixture.cx.env("PROVENDER_TOOL", if self == Self::Unsigned { "tofu" } else { "terraform" });
+
+        for (version, age) in [("1.0.0", 30 * DAY), ("1.1.0", Duration::from_hours(1))] {
+            let date = json!({ "published_at": (jiff::Timestamp::now() - age).to_string() });
+            let path = format!("{}{NET_ADDRESS}/{version}", paths::PROVIDERS);
+            fixture.registry.route(&path, Reply::json(&date));
+        }
+
+        self.install(&fixture, "first").expect_code(0);
+        fixture
+    }
+
+    fn install(self, fixture: &Fixture, dir: &str) -> Outcome {
+        let requirement = required_providers([(NET_ADDRESS, "")]).replace(HOST, self.host());
+        fixture.cx.write(&format!("{dir}/main.tf"), requirement);
+
+        if self == Self::HeldBack {
+            return fixture.install_in(dir, ["--min-age", "7d"]);
+        }
+        if self == Self::Denied && dir != "first" {
+            let rules =
+                format!("deny \"{HOST}/{NET_ADDRESS}@1.0.0\" {{}}\nplatforms = [\"{LINUX}\"]\n");
+            fixture.cx.write(&format!("{dir}/provender.hcl"), rules);
+        }
+        fixture.install_in(dir, [])
+    }
+
+    /// Puts `route` into `state`. A rate limit lasts for `seconds`.
+    fn set_state(self, fixture: &Fixture, route: Route, state: State, seconds: &str) {
+        let fault = match (state, route) {
+            (State::Up, _) => return,
+            (State::Down, _) => Fault::status(503),
+            (State::Limited, _) => Fault::retry_after(429, seconds),
+            (State::Wrong, Route::Metadata) => {
+                return fixture.registry.publish(&self.provider().wrong_shasum());
+            }
+            (State::Wrong, _) => Fault::WrongBytes,
+        };
+
+        fixture.registry.fault(&route.path(), fault.clone());
+        fixture.registry.fault(&route.path().replace("1.0.0", "1.1.0"), fault);
+    }
 }
 
 /// Tries each state of the registry, the checksums and the signature. Whatever succeeds has the files
 /// and the lock file of a run with everything up.
-fn assert_table(is_warm: bool, is_locked: bool) {
-    let fixture = warm(net_with_one_version());
+fn assert_table(subject: Subject, is_warm: bool, is_locked: bool) {
+    let fixture = subject.warm();
     let later = fixture.cx.work_dir().join("later");
     let expected_lock = lock_file(&fixture, "first").unwrap();
     let expected_files = tree::tree_with_digests(&later.with_file_name("first").join(".terraform"));
@@ -80,11 +148,27 @@ fn assert_table(is_warm: bool, is_locked: bool) {
         STATES.into_iter().flat_map(move |sums| STATES.map(|signature| [registry, sums, signature]))
     });
     for cell @ [registry, sums, signature] in cells {
+        // Nothing reads the signature of an unsigned release, and only the newest one gets a wrong digest.
+        if (subject == Subject::Unsigned && signature == State::Wrong)
+            || (subject == Subject::HeldBack && registry == State::Wrong)
+        {
+            continue;
+        }
+
+        let is_up = cell == [State::Up; 3];
+        let needs_no_request = is_warm && is_locked;
+        let is_outage = !is_up && registry == State::Up && !cell.contains(&State::Wrong);
+        let is_allowed = subject != Subject::Denied;
+        let falls_back = is_allowed && is_warm && !is_locked && is_outage;
+        let succeeds = is_allowed && (is_up || needs_no_request || falls_back);
+
+        // Any other run would wait out a short limit.
+        let seconds = if falls_back { "60" } else { "3600" };
         fixture.registry.clear_faults();
-        fixture.registry.publish(&net_with_one_version());
-        set_state(&fixture, Route::Metadata, registry);
-        set_state(&fixture, Route::Sums, sums);
-        set_state(&fixture, Route::Signature, signature);
+        fixture.registry.publish(&subject.provider());
+        subject.set_state(&fixture, Route::Metadata, registry, seconds);
+        subject.set_state(&fixture, Route::Sums, sums, seconds);
+        subject.set_state(&fixture, Route::Signature, signature, seconds);
 
         tree::remove_path(&later);
         if !is_warm {
@@ -93,44 +177,126 @@ fn assert_table(is_warm: bool, is_locked: bool) {
         if is_locked {
             fixture.cx.write(&format!("later/{LOCK_FILE}"), &expected_lock);
         }
-        let outcome = install_later(&fixture, []);
+        fixture.registry.clear_requests();
+        let outcome = subject.install(&fixture, "later");
 
-        let is_up = cell == [State::Up; 3];
-        let needs_no_request = is_warm && is_locked;
-        let is_outage = !is_up && registry == State::Up && !cell.contains(&State::Wrong);
-        let falls_back = is_warm && !is_locked && is_outage;
-        let succeeds = is_up || needs_no_request || falls_back;
         assert_eq!(outcome.code == 0, succeeds, "{cell:?}\n{outcome}");
-        assert_eq!(outcome.stderr.matches("warning").count(), usize::from(falls_back), "{outcome}");
+        // Without a signature, only the archive's digest shows later that the checksums are wrong.
+        if subject != Subject::Unsigned || sums != State::Wrong {
+            let warnings = outcome.stderr.matches("warning").count();
+            assert_eq!(warnings, usize::from(falls_back), "{outcome}");
+        }
+        if falls_back {
+            assert_eq!(file_requests(&fixture), 2, "{cell:?}");
+        }
 
         let lock = (succeeds || is_locked).then(|| expected_lock.clone());
         assert_eq!(lock_file(&fixture, "later"), lock, "{cell:?}");
         if succeeds {
             assert_eq!(tree::tree_with_digests(&later.join(".terraform")), expected_files);
         } else {
-            assert!(!fixture.installed_in("later", "1.0.0", "").exists(), "{cell:?}");
+            let package =
+                format!(".terraform/providers/{}/{NET_ADDRESS}/1.0.0/{LINUX}", subject.host());
+            assert!(!later.join(package).exists(), "{cell:?}");
         }
     }
 }
 
+/// The number of requests for checksums, signatures and archives.
+fn file_requests(fixture: &Fixture) -> usize {
+    let requests = fixture.registry.requests();
+    requests.iter().filter(|request| request.path().starts_with("/archives/")).count()
+}
+
+#[test]
+fn unsigned_provider_outlasts_an_outage_and_nothing_else() {
+    assert_table(Subject::Unsigned, true, false);
+}
+
+#[test]
+fn date_of_the_registry_holds_a_release_back_during_an_outage() {
+    assert_table(Subject::HeldBack, true, false);
+}
+
+#[test]
+fn denied_release_is_not_installed_during_an_outage() {
+    assert_table(Subject::Denied, true, false);
+}
+
+#[test]
+fn date_of_the_registry_admits_no_release() {
+    let fixture = Subject::HeldBack.warm();
+    let date = json!({ "published_at": (jiff::Timestamp::now() - 30 * DAY).to_string() });
+    fixture.registry.route(&format!("{}{NET_ADDRESS}/1.1.0", paths::PROVIDERS), Reply::json(&date));
+    fail_files(&fixture, 503);
+
+    Subject::HeldBack.install(&fixture, "later").expect_failure(exit_code::REMOTE, "503");
+}
+
+#[test]
+fn provider_that_was_signed_does_not_pass_as_unsigned() {
+    let fixture = Subject::Unsigned.warm();
+    fixture.registry.publish(&net_with_one_version());
+    Subject::Unsigned.install(&fixture, "signed").expect_code(0);
+    fixture.registry.publish(&Subject::Unsigned.provider());
+    fail_files(&fixture, 503);
+
+    Subject::Unsigned.install(&fixture, "later").expect_failure(exit_code::REMOTE, "503");
+}
+
+#[test]
+fn rate_limit_costs_no_wait_and_at_most_two_requests_for_each_cached_provider() {
+    let names: [String; 24] = std::array::from_fn(|number| format!("acme/p{number}"));
+    let providers = names.each_ref().map(|name| ProviderSpec::new(name).version("1.0.0"));
+    let fixture = Fixture::with_providers(providers);
+    for dir in ["first", "later"] {
+        fixture.root_in(dir, names.each_ref().map(|name| (name.as_str(), "")));
+    }
+    fixture.install_in("first", []).expect_code(0);
+    fixture.registry.intercept(|request| {
+        let is_file = request.path().starts_with("/archives/");
+        is_file.then(|| Reply::status(429).header("Retry-After", "60"))
+    });
+    fixture.registry.clear_requests();
+
+    let outcome = fixture.install_in("later", ["-v"]).expect_code(0);
+
+    assert!(!outcome.stderr.contains("retrying"), "{outcome}");
+    assert_eq!(outcome.stderr.matches(WARNING).count(), 1, "{outcome}");
+    assert!(file_requests(&fixture) <= 2 * names.len());
+    assert_eq!(lock_file(&fixture, "later"), lock_file(&fixture, "first"));
+}
+
+#[test]
+fn provider_that_the_cache_lacks_keeps_its_retries() {
+    let fixture = warm(net_with_one_version());
+    tree::remove_path(&fixture.cx.cache());
+    fail_files(&fixture, 503);
+    fixture.registry.clear_requests();
+
+    install_later(&fixture, []).expect_failure(exit_code::REMOTE, "503");
+
+    assert_eq!(file_requests(&fixture), 4);
+}
+
 #[test]
 fn warm_cache_without_a_lock_file_outlasts_an_outage_and_nothing_else() {
-    assert_table(true, false);
+    assert_table(Subject::Signed, true, false);
 }
 
 #[test]
 fn warm_cache_with_a_lock_file_needs_no_host() {
-    assert_table(true, true);
+    assert_table(Subject::Signed, true, true);
 }
 
 #[test]
 fn cold_cache_without_a_lock_file_needs_every_host() {
-    assert_table(false, false);
+    assert_table(Subject::Signed, false, false);
 }
 
 #[test]
 fn cold_cache_with_a_lock_file_needs_every_host() {
-    assert_table(false, true);
+    assert_table(Subject::Signed, false, true);
 }
 
 #[test]
@@ -236,8 +402,8 @@ fn platform_that_the_cache_lacks_fails() {
 }
 
 #[test]
-fn opentofu_locks_further_platforms_of_a_signed_release_from_its_registry() {
-    for (signing, code) in [(Signing::Publisher, 0), (Signing::NoKeys, exit_code::REMOTE)] {
+fn opentofu_locks_further_platforms_from_its_registry() {
+    for signing in [Signing::Publisher, Signing::NoKeys] {
         let net = net_for_two_platforms().signing(signing);
         let mut fixture =
             Fixture::from_builder(TestRegistry::builder().dialect(Dialect::OpenTofu).provider(net));
@@ -253,9 +419,8 @@ fn opentofu_locks_further_platforms_of_a_signed_release_from_its_registry() {
         fixture.install_in("first", []).expect_code(0);
         fail_files(&fixture, 503);
 
-        fixture.install_in("later", []).expect_code(code);
+        fixture.install_in("later", []).expect_code(0);
 
-        let expected = if code == 0 { lock_file(&fixture, "first") } else { None };
-        assert_eq!(lock_file(&fixture, "later"), expected);
+        assert_eq!(lock_file(&fixture, "later"), lock_file(&fixture, "first"));
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! A cached package is only used if its identity is known: the caller has it from the module lock,
 //! the source pins it (a full commit id, a checksum), or the git server confirms that the ref still
-//! points to it. Under `--offline`, the latest cached package is used.
+//! points to it. Under `--offline`, the latest cached package is used, and `outage` says when else.
 //!
 //! The files of a commit depend on the settings of git, which the user may have corrected since. So
 //! a cached package that contradicts its lock entry counts as missing, unless the run is offline.
@@ -29,14 +29,13 @@ use provender_foundation::fs::{self, ConfinedPath, FileLock, FileModes};
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::task::{run_blocking, run_cpu_bound};
 use provender_foundation::version::ModuleVersion;
-use provender_protocols::git::{GitError, GitSource};
-use provender_protocols::registry::SpecifiedModule;
+use provender_protocols::git::GitSource;
 
 use crate::cache::{
     CacheError, CachedRelease, ModuleCache, ModuleCacheKey, ModulePointer, PackageCache,
 };
-use crate::module::download::ModuleDownloader;
 use crate::module::error::ModuleInstallError;
+use crate::module::fetch::outage::CommitLookup;
 use crate::module::fetch::package_source::ModulePackageSource;
 use crate::module::job::{ModuleJob, ModulePackage, ResolvedModuleJob};
 use crate::module::lock::verify::{UnverifiedModule, check_package, may_be_repacked};
@@ -55,6 +54,7 @@ pub(crate) struct ModuleCacheClient<'r> {
     pub(super) cache: Option<ModuleCache>,
     /// Whether locked packages may come from an untrusted cache.
     pub(super) accepts_untrusted: bool,
+    pub(super) commits: CommitLookup<'r>,
     /// The locked packages that the run reads where they are in the cache.
     in_place: Mutex<BTreeMap<(ModuleCacheKey, PackageIdentity), PackageCell>>,
     /// Keeps `cache gc` from deleting them; `None` if it cannot be taken, as in a read-only cache.
@@ -67,6 +67,7 @@ impl<'r> ModuleCacheClient<'r> {
             resolver,
             cache: cache.map(PackageCache::modules),
             accepts_untrusted: false,
+            commits: CommitLookup::new(resolver),
             in_place: Mutex::default(),
             read_lock: OnceCell::new(),
         }
@@ -194,7 +195,7 @@ impl<'r> ModuleCacheClient<'r> {
         // If the cache has no package of this source, do not ask the server for its current commit.
         let scope = self.resolver.ref_scope(&resolved.package);
         let latest = cache.latest(key, scope).filter(|last| !self.lacks_modes(last))?;
-        let current = current_identity(origin, latest.identity, &self.resolver.downloader).await?;
+        let current = self.current_identity(&resolved.job, origin, latest.identity).await?;
         let pointer = cache.find(key, &current)?;
 
         let copy = match &resolved.job.previous {
@@ -211,6 +212,43 @@ impl<'r> ModuleCacheClient<'r> {
             .await
             .unwrap_or_else(|error| tracing::info!("{error}"));
         Some(copy)
+    }
+
+    /// The identity of the source's current package, if that is known without fetching it. `latest` is
+    /// the identity at the last fetch.
+    async fn current_identity(
+        &self,
+        job: &ModuleJob,
+        origin: &ModulePackageSource,
+        latest: PackageIdentity,
+    ) -> Option<PackageIdentity> {
+        let is_offline = self.resolver.downloader.http.is_none();
+        let module = match origin {
+            ModulePackageSource::Source(module) => module,
+            ModulePackageSource::Direct(_) => return is_offline.then_some(latest),
+            ModulePackageSource::Mirrored(_) | ModulePackageSource::Cached { .. } => {
+                return Some(latest);
+            }
+        };
+
+        let source = &module.module;
+        if is_offline && !source.is_local_path() {
+            return Some(latest);
+        }
+
+        match source.getter() {
+            Getter::Git => {
+                // The clone that follows reports an invalid source.
+                let source = GitSource::from_module(module).ok()?;
+                self.commits.current(job, &source, latest).await
+            }
+            // With a checksum, any package that is cached for this source is the right one.
+            Getter::Http | Getter::Https | Getter::S3 | Getter::Gcs => {
+                ModuleChecksum::from_url(source.url()).is_some().then_some(latest)
+            }
+            Getter::Oci => split_query(source.url()).1.starts_with("digest=").then_some(latest),
+            Getter::Hg | Getter::File | Getter::Unknown(_) => None,
+        }
     }
 
     /// Like [`restore`]. Offline, no download replaces a damaged package, so this says why it is
@@ -416,57 +454,6 @@ async fn check_copy(
 fn ok_or_warn<T>(result: Result<T, CacheError>) -> Option<T> {
     // All errors of this part of the cache are disk errors.
     tolerate_cache_error(result).ok().flatten()
-}
-
-/// The identity of the source's current package, if that is known without fetching it. `latest` is
-/// the identity at the last fetch.
-async fn current_identity(
-    origin: &ModulePackageSource,
-    latest: PackageIdentity,
-    downloader: &ModuleDownloader,
-) -> Option<PackageIdentity> {
-    let is_offline = downloader.http.is_none();
-    let module = match origin {
-        ModulePackageSource::Source(module) => module,
-        ModulePackageSource::Direct(_) => return is_offline.then_some(latest),
-        ModulePackageSource::Mirrored(_) | ModulePackageSource::Cached { .. } => {
-            return Some(latest);
-        }
-    };
-
-    let source = &module.module;
-    if is_offline && !source.is_local_path() {
-        return Some(latest);
-    }
-
-    match source.getter() {
-        Getter::Git => git_commit(module, downloader).await,
-        // With a checksum, any package that is cached for this source is the right one.
-        Getter::Http | Getter::Https | Getter::S3 | Getter::Gcs => {
-            ModuleChecksum::from_url(source.url()).is_some().then_some(latest)
-        }
-        Getter::Oci => split_query(source.url()).1.starts_with("digest=").then_some(latest),
-        Getter::Hg | Getter::File | Getter::Unknown(_) => None,
-    }
-}
-
-async fn git_commit(
-    module: &SpecifiedModule,
-    downloader: &ModuleDownloader,
-) -> Option<PackageIdentity> {
-    let commit = async {
-        let source = GitSource::from_module(module)?;
-        match source.commit() {
-            Some(commit) => Ok(Some(commit)),
-            None => downloader.git.current_commit(&source).await,
-        }
-    };
-    let commit = commit.await.inspect_err(|error: &GitError| {
-        // The clone that follows reports the problem.
-        let source = module.module.redacted();
-        tracing::info!("cannot find the current commit of `{source}`: {error}");
-    });
-    commit.ok()?.map(PackageIdentity::Commit)
 }
 
 /// A package once it has been looked up; `None` if it cannot be read in place.

@@ -22,7 +22,7 @@ use provender_foundation::version::ModuleVersion;
 use provender_protocols::git::{GitSource, LockedCommit};
 
 use crate::cache::{ModuleCache, ModulePointer, PackageCache};
-use crate::module::download::{ModuleDownload, Subdir};
+use crate::module::download::{ModuleDownload, ModuleDownloadError, Subdir};
 use crate::module::error::ModuleInstallError;
 use crate::module::fetch::cache::ModuleCacheClient;
 use crate::module::fetch::early_copies::EarlyCopies;
@@ -491,7 +491,9 @@ impl<'g> CachedModuleFetcher<'g> {
             };
 
         fs::create_dir_all(content)?;
-        let (fetched, renewed) = self.download(resolved, origin, content).await?;
+        let downloaded = self.download(resolved, origin, content).await;
+        let (fetched, renewed) =
+            downloaded.map_err(|error| self.explain_outage(resolved, origin, error))?;
         let origin = renewed.as_ref().unwrap_or(origin);
         let identity = fetched.identity();
         let is_current = !resolved.job.is_locked_commit(&identity);
@@ -525,6 +527,22 @@ impl<'g> CachedModuleFetcher<'g> {
         Ok(FreshPackage { fetched, files, is_current, renewed })
     }
 
+    /// Adds to the `error` of a repository why its cached commit has not stood in, if there is one.
+    fn explain_outage(
+        &self,
+        resolved: &ResolvedModuleJob,
+        origin: &ModulePackageSource,
+        error: ModuleDownloadError,
+    ) -> ModuleDownloadError {
+        let ModulePackageSource::Source(module) = origin else { return error };
+
+        let has_cached_commit = module.module.getter() == Getter::Git
+            && resolved.job.locked.is_none()
+            && self.route(resolved, origin) == PackageRoute::Origin
+            && self.cache.contains(resolved, origin);
+        if has_cached_commit { self.cache.commits.explain(&resolved.job, error) } else { error }
+    }
+
     /// Downloads a package into `content`. Also returns the registry's new location, if the first
     /// URL was refused.
     async fn download(
@@ -532,7 +550,7 @@ impl<'g> CachedModuleFetcher<'g> {
         resolved: &ResolvedModuleJob,
         origin: &ModulePackageSource,
         content: &ConfinedPath,
-    ) -> Result<(ModuleDownload, Option<ModulePackageSource>), ModuleInstallError> {
+    ) -> Result<(ModuleDownload, Option<ModulePackageSource>), ModuleDownloadError> {
         let locked = resolved.job.locked_commit();
         let ModulePackage::Release(addr, version) = &*resolved.package else {
             return Ok((self.resolver.fetch(origin, locked.as_ref(), content).await?, None));

@@ -5,5 +5,6 @@
 mod cache;
 pub(super) mod cached_fetcher;
 pub(super) mod early_copies;
+mod outage;
 pub(super) mod package_source;
 pub(super) mod scratch_dir;

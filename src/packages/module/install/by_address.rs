@@ -109,7 +109,8 @@ async fn install(
     dir: &Path,
 ) -> Result<Option<ModuleVersion>, ModuleInstallError> {
     let module_fetcher = CachedModuleFetcher::new(resolver, cache);
-    let resolved = module_fetcher.resolve(ModuleJob::new(call, None)).await?;
+    let job = ModuleJob { outlasts_outage: true, ..ModuleJob::new(call, None) };
+    let resolved = module_fetcher.resolve(job).await?;
 
     let staged = create_staging_dir(dir).await?;
     let package = staged.path().join("package");

@@ -349,7 +349,10 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
                     let manifest =
                         (self.lock_mode != LockMode::Upgrade).then_some(&self.tree.manifest);
                     let lock = Some((self.lock, &self.pins));
-                    level.push(ModuleJob::keeping(call, lock, manifest, &self.walk));
+                    level.push(ModuleJob {
+                        outlasts_outage: self.lock_mode != LockMode::Upgrade,
+                        ..ModuleJob::keeping(call, lock, manifest, &self.walk)
+                    });
                 }
             }
         }

@@ -55,6 +55,8 @@ pub struct ModuleResolver {
     pub is_behind_mirror: bool,
     /// Why the cache cannot replace the network under `--offline`.
     pub cache_limitation: Option<CacheLimitation>,
+    /// See `FetchRules::outlasts_outage`.
+    pub outlasts_outage: bool,
     /// Lets all calls of a module share one list of versions.
     pub version_cache: ModuleVersionCache,
     /// Lets the gate list the refs of each repository once.
@@ -87,6 +89,7 @@ impl ModuleResolver {
             policy,
             is_behind_mirror: false,
             cache_limitation: None,
+            outlasts_outage: false,
             version_cache: ModuleVersionCache::default(),
             refs: RefsCache::default(),
         }

@@ -15,7 +15,7 @@ use provender_foundation::hash::{CommitId, Sha256Digest};
 use provender_foundation::hcl::{ArgumentSpans, MAX_CONFIG_BYTES};
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::VersionTag;
-use provender_protocols::git::{BRANCH_PREFIX, Refs};
+use provender_protocols::git::{BRANCH_PREFIX, GitSource, Refs};
 
 use crate::cache::PackageCache;
 use crate::gate::Gate;
@@ -234,6 +234,12 @@ impl ModuleResolver {
             let refs = Arc::new(Refs::new(&[branch].into(), None));
             let _same = self.with_earlier_refs(&git, Ok::<_, ()>(refs)).await;
         }
+    }
+
+    /// Whether the ref of `source` was a branch when the repository last responded.
+    pub(crate) async fn was_branch(&self, source: &GitSource) -> bool {
+        let earlier = self.with_earlier_refs(&GitModule(source.clone()), Err(())).await;
+        earlier.is_ok_and(|refs| refs.is_branch(source))
     }
 
     /// Stores the `listed` refs in the cache, and adds the releases that have been deleted since the

@@ -334,6 +334,21 @@ impl PackageSource for SourceChain {
         Ok(latest)
     }
 
+    async fn earliest_release_date(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<Option<Timestamp>, SourceError> {
+        let mut latest = None;
+        for source in self.matching_sources(addr).await? {
+            if source.offers(addr, version).await? {
+                latest = latest.max(source.source.earliest_release_date(addr, version).await?);
+            }
+        }
+
+        Ok(latest)
+    }
+
     /// The denials of a mirror that denies the version, unless another source offers it.
     async fn denials(
         &self,

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::SystemTime;
 
 use async_trait::async_trait;
-use futures_util::future::{FutureExt, TryFutureExt};
+use futures_util::future::FutureExt;
 use jiff::Timestamp;
 use url::Url;
 
@@ -26,7 +26,7 @@ use provender_protocols::signature::{
 
 use crate::provider::source::error::SourceError;
 use crate::provider::source::outage::{
-    ChecksumsFailure, ChecksumsFallback, ReceivedFiles, is_outage,
+    CachedChecksums, ChecksumsFailure, ChecksumsFallback, ReceivedFiles, as_outage,
 };
 use crate::provider::source::package_meta::{
     DownloadUrl, ExpectedChecksums, PackageLocation, PackageMeta, ReleaseChecksums, SourceTrust,
@@ -41,6 +41,21 @@ type ChecksumsKey = (String, String, Vec<SigningKey>);
 /// How many SHA256SUMS documents stay in memory. Each takes about 8 KiB with its keys. Few are
 /// needed at once, since the platforms of a version are requested together.
 const MAX_CACHED_CHECKSUMS: usize = 200;
+
+/// Why a request has given no checksums that the other packages of the release can share.
+enum Unfetched {
+    /// The cache has stood in for the host, which holds only for the package that it was asked about.
+    Cached(Arc<ReleaseChecksums>),
+    Failed(SourceError),
+}
+
+/// How a host is asked for checksums.
+#[derive(Clone, Copy)]
+enum Attempts {
+    /// Once and at once, because the cache has a copy.
+    One,
+    WithRetries,
+}
 
 /// The rules for checking a registry's responses.
 #[derive(Debug, Clone)]
@@ -64,6 +79,7 @@ pub struct OriginSource {
     metas: SingleFlightCache<PackageId, PackageMeta>,
     checksums: SingleFlightCache<ChecksumsKey, ReleaseChecksums>,
     dates: SingleFlightCache<(ProviderAddr, Version), Option<Timestamp>>,
+    stated_dates: SingleFlightCache<(ProviderAddr, Version), Option<Timestamp>>,
 }
 
 impl OriginSource {
@@ -76,6 +92,7 @@ impl OriginSource {
             metas: SingleFlightCache::default(),
             checksums: SingleFlightCache::with_max_entries(MAX_CACHED_CHECKSUMS),
             dates: SingleFlightCache::default(),
+            stated_dates: SingleFlightCache::default(),
         }
     }
 
@@ -92,9 +109,20 @@ impl OriginSource {
         version: &Version,
     ) -> Result<Option<Timestamp>, SourceError> {
         let id = self.any_package(addr, version).await?;
-        let published = self.registry.published_at(addr, version).map_err(SourceError::from);
+        let published = self.stated_date(addr, version);
         let (meta, published) = tokio::try_join!(self.package_meta(&id), published)?;
         Ok(meta.signed_at().max(published))
+    }
+
+    /// The date that the registry itself states for a version.
+    async fn stated_date(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<Option<Timestamp>, SourceError> {
+        let key = (addr.clone(), version.clone());
+        let request = || self.registry.published_at(addr, version);
+        Ok(*self.stated_dates.get_or_try_init(key, request).await?)
     }
 
     /// A package of a version: one whose metadata is known, or else the one for this machine,
@@ -166,52 +194,72 @@ impl OriginSource {
         })
     }
 
-    /// Asks the host first, because a publisher can add platforms to a release later.
     async fn release_checksums(
         &self,
         package: &RegistryPackageMeta,
     ) -> Result<Arc<ReleaseChecksums>, SourceError> {
-        // Each provider would otherwise spend all its retries on a host that is down.
-        if self.fallback.as_ref().is_some_and(|fallback| fallback.has_failed(package))
-            && let Some(cached) = self.cached_checksums(package, ReceivedFiles::default()).await
-        {
-            return Ok(cached);
-        }
-
         let key = (
             package.shasums_url.to_string(),
             package.signature_url.to_string(),
             package.signing_keys.clone(),
         );
-        let fetched = self.checksums.get_or_try_init(key, || self.fetch_checksums(package)).await;
-        let ChecksumsFailure { error, received } = match fetched {
-            Ok(checksums) => return Ok(checksums),
-            Err(failure) => failure,
-        };
 
-        if let Some(fallback) = &self.fallback
-            && is_outage(&error)
-            && let Some(cached) = self.cached_checksums(package, received).await
-        {
-            fallback.record_failure(package, &error);
-            return Ok(cached);
+        match self.checksums.get_or_try_init(key, || self.fetch_or_fall_back(package)).await {
+            Ok(checksums) | Err(Unfetched::Cached(checksums)) => Ok(checksums),
+            Err(Unfetched::Failed(error)) => Err(error),
         }
-        Err(error)
     }
 
-    /// Completes the `received` files from the cache. `None` unless a key that the registry lists has
-    /// signed the result.
-    async fn cached_checksums(
+    /// Asks the host first, because a publisher can add platforms to a release later. The retries are
+    /// spent only if the cache cannot stand in.
+    async fn fetch_or_fall_back(
         &self,
         package: &RegistryPackageMeta,
+    ) -> Result<ReleaseChecksums, Unfetched> {
+        let url = &package.shasums_url;
+
+        if let Some(fallback) = &self.fallback
+            && let Some(cached) = fallback.find(package).await
+        {
+            if fallback.failed_hosts.contains(url) {
+                if let Some(checksums) =
+                    self.verify_cached(package, cached, ReceivedFiles::default())
+                {
+                    return Err(Unfetched::Cached(checksums));
+                }
+            } else {
+                let ChecksumsFailure { error, received } =
+                    match self.fetch_checksums(package, Attempts::One).await {
+                        Ok(checksums) => return Ok(checksums),
+                        Err(failure) => failure,
+                    };
+                let Some(outage) = as_outage(&error) else { return Err(Unfetched::Failed(error)) };
+
+                if let Some(checksums) = self.verify_cached(package, cached, received) {
+                    fallback.failed_hosts.insert(url, outage);
+                    return Err(Unfetched::Cached(checksums));
+                }
+            }
+        }
+
+        let fetched = self.fetch_checksums(package, Attempts::WithRetries).await;
+        fetched.map_err(|failure| Unfetched::Failed(failure.error))
+    }
+
+    /// Completes the `received` files with the `cached` ones. `None` unless the result passes like a
+    /// download, and still has a signer if it had one.
+    fn verify_cached(
+        &self,
+        package: &RegistryPackageMeta,
+        cached: CachedChecksums,
         received: ReceivedFiles,
     ) -> Option<Arc<ReleaseChecksums>> {
-        let (document, signature) = self.fallback.as_ref()?.find(package).await?;
-        let document = received.document.unwrap_or(document);
-        let signature = received.signature.unwrap_or(signature);
+        let document = received.document.unwrap_or(cached.document);
+        let signature = received.signature.unwrap_or(cached.signature);
 
         match self.verify_checksums(package, document, signature) {
-            Ok(checksums) => checksums.verified.signer().is_some().then(|| Arc::new(checksums)),
+            Ok(checksums) if cached.is_signed && checksums.verified.signer().is_none() => None,
+            Ok(checksums) => Some(Arc::new(checksums)),
             Err(error) => {
                 tracing::info!("cannot use the cached checksums: {}", with_causes(&error));
                 None
@@ -222,13 +270,14 @@ impl OriginSource {
     async fn fetch_checksums(
         &self,
         package: &RegistryPackageMeta,
+        attempts: Attempts,
     ) -> Result<ReleaseChecksums, ChecksumsFailure> {
         let document_name = document_name(&package.id);
         let signature_name = format!("the signature of {document_name}");
 
         let (document, signature) = tokio::join!(
-            self.registry.fetch_document(&package.shasums_url, &document_name).err_into(),
-            self.registry.fetch_document(&package.signature_url, &signature_name).err_into(),
+            self.fetch_document(&package.shasums_url, &document_name, attempts),
+            self.fetch_document(&package.signature_url, &signature_name, attempts),
         );
 
         match (document, signature) {
@@ -245,10 +294,22 @@ impl OriginSource {
             }
             // A file that is missing or refused must not pass for an outage.
             (Err(first), Err(second)) => {
-                let is_second_worse = is_outage(&first) && !is_outage(&second);
+                let is_second_worse = as_outage(&first).is_some() && as_outage(&second).is_none();
                 Err(ChecksumsFailure::new(if is_second_worse { second } else { first }))
             }
         }
+    }
+
+    async fn fetch_document(
+        &self,
+        url: &Url,
+        description: &str,
+        attempts: Attempts,
+    ) -> Result<Vec<u8>, SourceError> {
+        Ok(match attempts {
+            Attempts::One => self.registry.fetch_document_once(url, description).await?,
+            Attempts::WithRetries => self.registry.fetch_document(url, description).await?,
+        })
     }
 
     fn verify_checksums(
@@ -328,6 +389,18 @@ impl PackageSource for OriginSource {
     ) -> Result<Option<Timestamp>, SourceError> {
         let key = (addr.clone(), version.clone());
         Ok(*self.dates.get_or_try_init(key, || self.fetch_release_date(addr, version)).await?)
+    }
+
+    async fn earliest_release_date(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<Option<Timestamp>, SourceError> {
+        // Without a fallback the host of the checksums is needed anyway, and both are asked at once.
+        if self.fallback.is_none() {
+            return Ok(None);
+        }
+        self.stated_date(addr, version).await
     }
 
     async fn mirror_use(&self, _addr: &ProviderAddr) -> MirrorUse {

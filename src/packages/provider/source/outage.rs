@@ -1,27 +1,33 @@
 //! The cached checksums that stand in for a host that is down or limits requests.
 //!
 //! Registries keep SHA256SUMS and its signature on another host, usually GitHub. The cached copies are
-//! not trusted: `origin` verifies them like a download, with the keys that the registry lists now
-//! (promise 3).
-
-use std::collections::BTreeSet;
-
-use parking_lot::Mutex;
+//! not trusted: `origin` verifies them like a download, with the digest and the keys that the registry
+//! states now (promise 3).
 
 use provender_foundation::address::{PackageId, Tool};
-use provender_foundation::diagnostic::with_causes;
+use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::task::run_blocking;
 use provender_protocols::registry::RegistryPackageMeta;
 
 use crate::cache::PackageCache;
+use crate::outage::{FailedHosts, is_outage};
 use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::single_zh_digest;
+use crate::provider::verify::TrustSource;
 
 /// Finds a release's checksums in the package cache, and remembers which hosts have needed that.
 #[derive(Debug)]
 pub(crate) struct ChecksumsFallback {
     cache: PackageCache,
-    failed_hosts: Mutex<BTreeSet<String>>,
+    pub(super) failed_hosts: FailedHosts,
+}
+
+/// The files with which the cache has verified a release.
+pub(super) struct CachedChecksums {
+    pub(super) document: Vec<u8>,
+    pub(super) signature: Vec<u8>,
+    /// Whether the registry listed a key then. If so, the files count only with a valid signature.
+    pub(super) is_signed: bool,
 }
 
 /// Why a release has no verified checksums, and the file that has arrived nevertheless.
@@ -43,38 +49,19 @@ impl ChecksumsFailure {
     }
 }
 
-/// Whether `error` means no connection, a timeout, a rate limit or a failure of the server.
-pub(super) fn is_outage(error: &SourceError) -> bool {
-    let SourceError::Other(error) = error else { return false };
-    error.request_failure().is_some_and(|failure| failure.is_transient)
+/// The cause of `error`, if that is an outage.
+pub(super) fn as_outage(error: &SourceError) -> Option<&Diagnostic> {
+    let SourceError::Other(error) = error else { return None };
+    is_outage(error).then_some(error)
 }
 
 impl ChecksumsFallback {
     pub(crate) fn new(cache: PackageCache) -> Self {
-        Self { cache, failed_hosts: Mutex::default() }
+        Self { cache, failed_hosts: FailedHosts::default() }
     }
 
-    /// Whether the cache has already stood in for the host of the checksums of `package`.
-    pub(super) fn has_failed(&self, package: &RegistryPackageMeta) -> bool {
-        self.failed_hosts.lock().contains(package.shasums_url.authority())
-    }
-
-    /// Records that the cache has stood in after `error`, and warns once for each host.
-    pub(super) fn record_failure(&self, package: &RegistryPackageMeta, error: &SourceError) {
-        tracing::info!("{}", with_causes(error));
-
-        let url = &package.shasums_url;
-        if self.failed_hosts.lock().insert(url.authority().to_owned()) {
-            tracing::warn!(
-                "`{}` is down or limits requests, so the cached checksums are used",
-                url.host_str().unwrap_or_default()
-            );
-        }
-    }
-
-    /// The document and the signature with which the cache has verified the archive that the registry
-    /// announces as `package`.
-    pub(super) async fn find(&self, package: &RegistryPackageMeta) -> Option<(Vec<u8>, Vec<u8>)> {
+    /// The files with which the cache has verified the archive that the registry announces as `package`.
+    pub(super) async fn find(&self, package: &RegistryPackageMeta) -> Option<CachedChecksums> {
         let mut archives = vec![(package.id.clone(), package.digest)];
 
         // OpenTofu locks the hashes that its registry reports for further platforms, and downloads
@@ -87,8 +74,16 @@ impl ChecksumsFallback {
         }
 
         let cache = self.cache.clone();
-        let find =
-            move || archives.iter().find_map(|(id, digest)| cache.checksum_files(id, *digest));
-        run_blocking(find).await?.decode()
+        let records: Vec<_> = run_blocking(move || {
+            archives.iter().filter_map(|(id, digest)| cache.published_hashes(id, *digest)).collect()
+        })
+        .await;
+
+        let is_signed = records.iter().any(|record| {
+            matches!(record.trust_source, TrustSource::Key(_) | TrustSource::MirrorKey(_))
+        });
+        let (document, signature) =
+            records.iter().find_map(|record| record.files.as_ref()?.decode())?;
+        Some(CachedChecksums { document, signature, is_signed })
     }
 }

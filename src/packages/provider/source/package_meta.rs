@@ -270,6 +270,9 @@ impl PackageMeta {
             trusted.extend(packages.values().flat_map(|package| &package.hashes).cloned());
         }
         let document = shasums.parsed.package_hashes();
+        let files = self
+            .is_from_registry()
+            .then(|| Box::new(ChecksumFiles::new(shasums.verified.document(), &shasums.signature)));
 
         let Some(key) = shasums.verified.signer() else {
             // Only OpenTofu's own registry may omit the signature. Its response is then trusted as
@@ -284,7 +287,7 @@ impl PackageMeta {
                 signed: Vec::new(),
                 listed: vec![zh],
                 trusted,
-                files: None,
+                files,
             };
         };
 
@@ -292,9 +295,6 @@ impl PackageMeta {
             fingerprint: key.fingerprint.clone(),
             expires: key.expires_at.map(unix_seconds),
         };
-        let files = self
-            .is_from_registry()
-            .then(|| Box::new(ChecksumFiles::new(shasums.verified.document(), &shasums.signature)));
         PublishedHashes {
             trust_source: if self.is_from_registry() {
                 TrustSource::Key(signer)

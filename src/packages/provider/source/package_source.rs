@@ -85,6 +85,19 @@ pub trait PackageSource: Send + Sync + fmt::Debug {
         source.release_date(&addr, version).await
     }
 
+    /// A date that [`Self::release_date`] cannot precede, and that is known without the host of the
+    /// checksums. It may hold a release back, but must never admit one.
+    ///
+    /// Fails if the source cannot be queried, or its response is invalid.
+    async fn earliest_release_date(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<Option<Timestamp>, SourceError> {
+        let Some((source, addr)) = self.wrapped(addr) else { return Ok(None) };
+        source.earliest_release_date(&addr, version).await
+    }
+
     /// What the gate needs to tell whether this source denies a version, which it need not have.
     ///
     /// Fails if the source cannot be queried, or its response is invalid.

@@ -21,7 +21,7 @@ pub struct PublishedHashes {
     /// Hashes that OpenTofu locks without comparing them: those that its own registry reports for
     /// all platforms, and those of a mirror with `trust_all_hashes`.
     pub trusted: Vec<PackageHash>,
-    /// The files behind `signed`, if a registry has named them. The cache keeps them for an outage of
+    /// The publisher's checksums, if a registry has named them. The cache keeps them for an outage of
     /// their host.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) files: Option<Box<ChecksumFiles>>,

@@ -196,6 +196,19 @@ impl ProviderRegistryClient {
         self.api.fetch_document(request, description).await
     }
 
+    /// Like [`Self::fetch_document`], for a document of which the caller has a copy. Sends one request,
+    /// and waits for no rate limit.
+    pub async fn fetch_document_once(
+        &self,
+        url: &Url,
+        description: &str,
+    ) -> Result<Vec<u8>, ProviderRegistryError> {
+        let request = DocumentRequest::new(url.clone(), Shasums::MAX_BYTES);
+        self.api
+            .fetch_document(DocumentRequest { has_fallback: true, ..request }, description)
+            .await
+    }
+
     async fn fetch_versions(
         &self,
         addr: &ProviderAddr,
