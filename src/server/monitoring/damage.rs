@@ -4,7 +4,7 @@
 //! Only that check decides what is damaged. The slow reading of packages, and a request that fails,
 //! merely name a suspect for it. A page checks its suspects again, so it shows no repaired damage.
 
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
@@ -13,10 +13,11 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
+use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_foundation::hash::Sha256Digest;
 use provender_mirror::verify::{CatalogDamage, find_damage};
-use provender_mirror::{Catalog, CatalogId, Entry, EntryId, EntryOrigin, PackageFile};
+use provender_mirror::{Catalog, CatalogId, EntryId, EntryOrigin, PackageFile};
 use provender_packages::report::{Finding, FindingKind};
 
 use crate::monitoring::notices::Notice;
@@ -49,13 +50,67 @@ pub(crate) struct DamageCheck {
     /// Held during a check, so that an older result never replaces a newer one.
     guard: Arc<tokio::sync::Mutex<()>>,
     /// The entries with a missing or damaged package. The notices name only the first of them.
-    entries: Mutex<HashMap<CatalogId, BTreeSet<EntryId>>>,
+    entries: Mutex<HashMap<CatalogId, DamagedEntries>>,
     /// The packages that had files but no catalog in the last check.
     uncataloged: Mutex<Vec<Notice>>,
     /// The packages of a remote mirror that were served, and so are read once.
     served: Mutex<HashSet<Sha256Digest>>,
     /// Held while one of them is read.
     reader: tokio::sync::Mutex<()>,
+}
+
+/// The entries of one catalog that have a missing or damaged package.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct DamagedEntries {
+    /// Those that no client can install.
+    total: BTreeSet<EntryId>,
+    /// The versions of a provider that still work on some platforms, each with the other platforms.
+    partial: BTreeMap<EntryId, BTreeSet<Platform>>,
+}
+
+impl DamagedEntries {
+    fn new(catalog: &Catalog, findings: &[Finding]) -> Self {
+        let kinds = [FindingKind::Missing, FindingKind::Mismatch, FindingKind::Damaged];
+        let mut by_version = BTreeMap::<_, BTreeSet<_>>::new();
+        for finding in findings.iter().filter(|finding| kinds.contains(&finding.kind)) {
+            let platforms = by_version.entry(finding.subject.version_text()).or_default();
+            platforms.insert(finding.subject.platform.clone());
+        }
+
+        let mut damaged = Self::default();
+        for entry in catalog.entries() {
+            let Some(platforms) = by_version.get(&entry.id().version()) else { continue };
+
+            // A finding without a platform is about the whole entry.
+            let files = entry.files(&catalog.id);
+            let has_intact = files.iter().any(|file| !platforms.contains(&file.platform));
+            if has_intact && !platforms.contains(&None) {
+                damaged.partial.insert(entry.id(), platforms.iter().flatten().cloned().collect());
+            } else {
+                damaged.total.insert(entry.id());
+            }
+        }
+        damaged
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.total.is_empty() && self.partial.is_empty()
+    }
+
+    /// The entries with any damage.
+    pub(crate) fn ids(&self) -> BTreeSet<EntryId> {
+        self.total.iter().chain(self.partial.keys()).cloned().collect()
+    }
+
+    /// Whether no client can install the entry.
+    pub(crate) fn is_total(&self, id: &EntryId) -> bool {
+        self.total.contains(id)
+    }
+
+    /// The damaged platforms of an entry that still works on others.
+    pub(crate) fn platforms(&self, id: &EntryId) -> Option<&BTreeSet<Platform>> {
+        self.partial.get(id)
+    }
 }
 
 /// When the last complete checks have begun; `None` before the first has ended.
@@ -107,7 +162,7 @@ impl ServerState {
     }
 
     /// The entries of a catalog in which the last check found a missing or damaged package.
-    pub(crate) fn damaged_entries(&self, id: &CatalogId) -> BTreeSet<EntryId> {
+    pub(crate) fn damaged_entries(&self, id: &CatalogId) -> DamagedEntries {
         self.damage.entries.lock().get(id).cloned().unwrap_or_default()
     }
 
@@ -230,7 +285,7 @@ impl ServerState {
         let to_read = self.notices.suspected_packages(id);
         let rules = self.policy.current();
 
-        let mut damaged = BTreeSet::new();
+        let mut damaged = DamagedEntries::default();
         let check = async {
             let mut damage =
                 Box::pin(find_damage(&self.mirror, &rules.trust, id, &to_read)).await?;
@@ -245,8 +300,8 @@ impl ServerState {
             }
 
             self.remove_harmless(&snapshot.catalog, &mut damage.findings);
-            damaged = entries_with_bad_package(&snapshot.catalog, &damage.findings);
-            Ok(describe(&snapshot.catalog, damage))
+            damaged = DamagedEntries::new(&snapshot.catalog, &damage.findings);
+            Ok(describe(&snapshot.catalog, damage, &damaged))
         };
         let notices = check.await.unwrap_or_else(|error: Diagnostic| {
             let problem = "the server cannot read the catalog of this package";
@@ -285,16 +340,12 @@ impl ServerState {
     }
 }
 
-fn entries_with_bad_package(catalog: &Catalog, findings: &[Finding]) -> BTreeSet<EntryId> {
-    let kinds = [FindingKind::Missing, FindingKind::Mismatch, FindingKind::Damaged];
-    let findings = findings.iter().filter(|finding| kinds.contains(&finding.kind));
-    let versions: BTreeSet<_> = findings.map(|finding| finding.subject.version_text()).collect();
-
-    catalog.entries().map(Entry::id).filter(|id| versions.contains(&id.version())).collect()
-}
-
 /// The notices for `damage`, each with the details that only the log may have.
-fn describe(catalog: &Catalog, damage: CatalogDamage) -> Vec<(Notice, String)> {
+fn describe(
+    catalog: &Catalog,
+    damage: CatalogDamage,
+    damaged: &DamagedEntries,
+) -> Vec<(Notice, String)> {
     let mut notices = Vec::new();
     let mut findings = damage.findings;
     findings.sort_by_key(|finding| finding.kind == FindingKind::WrongIndex);
@@ -303,7 +354,14 @@ fn describe(catalog: &Catalog, damage: CatalogDamage) -> Vec<(Notice, String)> {
 
         let is_index = finding.kind == FindingKind::WrongIndex;
         let subject = match finding.subject.version_text() {
-            Some(version) if !is_index => format!("{} {version}", catalog.name()),
+            Some(version) if !is_index => {
+                let is_partial =
+                    damaged.partial.keys().any(|id| id.version().as_ref() == Some(&version));
+                match finding.subject.platform.as_ref().filter(|_| is_partial) {
+                    Some(platform) => format!("{} {version} for {platform}", catalog.name()),
+                    None => format!("{} {version}", catalog.name()),
+                }
+            }
             Some(_) | None => catalog.name(),
         };
         let path = format!("`{}`", finding.path.clone().unwrap_or_default().display());

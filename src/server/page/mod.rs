@@ -4,6 +4,7 @@
 //! only the server's own style and script. Links are relative, since a proxy may add a prefix.
 //!
 //! - `directory` lists the names of catalogs, `search` ranks them, and `home` shows the result.
+//!   `row` is one result, in the version that `version_search` finds.
 //! - `package` shows one catalog, with the block from `usage`. `setup` shows the client settings.
 //! - `module` adds the README, inputs and outputs from the package of a registry module.
 //! - `status` shows the size, the upstreams and what needs attention.
@@ -15,10 +16,12 @@ mod home;
 mod layout;
 mod module;
 mod package;
+mod row;
 mod search;
 mod setup;
 mod status;
 mod usage;
+mod version_search;
 mod widgets;
 
 use std::sync::Arc;

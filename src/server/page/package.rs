@@ -17,6 +17,7 @@ use provender_packages::report::format_bytes;
 use provender_settings::{Rule, RuleAction, format_utc_minute};
 
 use crate::error::RequestError;
+use crate::monitoring::damage::DamagedEntries;
 use crate::page::directory::CatalogKind;
 use crate::page::widgets::{self, Pagination, Title, parameter, query_link};
 use crate::page::{layout, module, status, usage};
@@ -37,7 +38,7 @@ struct PackagePage<'a> {
     submodule: String,
     tags: Vec<(&'a str, String)>,
     /// The entries whose packages are known to be missing or damaged.
-    damaged: BTreeSet<EntryId>,
+    damaged: DamagedEntries,
     /// The entries that are known to lack `submodule`.
     without_submodule: BTreeSet<EntryId>,
 }
@@ -135,7 +136,7 @@ impl<'a> PackagePage<'a> {
             version,
             tags,
             submodule: parameter(request, "submodule"),
-            damaged: BTreeSet::new(),
+            damaged: DamagedEntries::default(),
             without_submodule: BTreeSet::new(),
         })
     }
@@ -175,8 +176,7 @@ impl<'a> PackagePage<'a> {
     fn heading(&self, title: &Title<'_>) -> Markup {
         let kind = CatalogKind::new(&self.catalog.id);
         let list = layout::root_link(self.request) + &query_link(&[("kind", kind.name())]);
-        let is_available =
-            self.entry.status().is_listed() && !self.damaged.contains(&self.entry.id());
+        let is_available = widgets::is_installable(self.entry, &self.damaged);
 
         html! {
             div.wrap.heading {
@@ -206,12 +206,13 @@ impl<'a> PackagePage<'a> {
         let version = self.version.as_deref();
 
         html! {
-            @if status.is_listed() && self.damaged.contains(&self.entry.id()) {
+            @if status.is_listed() && self.damaged.is_total(&self.entry.id()) {
                 section.notice.bad {
                     h2 { "Clients cannot install this" }
                     p { (version.unwrap_or("It")) " is damaged. " (self.healthy_link()) }
                 }
             } @else if status.is_listed() {
+                (self.damaged_platforms())
                 @if let Some(reason) = self.entry.deprecation() {
                     section.notice.warn { h2 { "This version is deprecated" } p { (reason) } }
                 }
@@ -228,9 +229,25 @@ impl<'a> PackagePage<'a> {
         }
     }
 
+    /// The notice for a version that only some platforms can install. Empty for any other.
+    fn damaged_platforms(&self) -> Markup {
+        html! {
+            @if let Some(platforms) = self.damaged.platforms(&self.entry.id()) {
+                @let names: Vec<_> = platforms.iter().map(ToString::to_string).collect();
+                section.notice.warn {
+                    h2 { "Not available for " (names.join(", ")) }
+                    p {
+                        @if names.len() == 1 { "That package is" } @else { "These packages are" }
+                        " missing or damaged. The other platforms can install this version."
+                    }
+                }
+            }
+        }
+    }
+
     /// A link to the latest version that works in place of this one, if there is any.
     fn healthy_link(&self) -> Markup {
-        let unusable = &self.damaged | &self.without_submodule;
+        let unusable = &self.damaged.ids() | &self.without_submodule;
         let healthy = widgets::latest_healthy(self.entries, &unusable);
 
         html! {
@@ -256,10 +273,12 @@ impl<'a> PackagePage<'a> {
             return html! {};
         };
 
+        let id = self.entry.id();
         let rows = release.packages.iter().map(|(platform, package)| {
+            let is_damaged = self.damaged.platforms(&id).is_some_and(|all| all.contains(platform));
             html! {
                 tr {
-                    td { code { (platform) } }
+                    td { code { (platform) } @if is_damaged { " " span.badge.bad { "damaged" } } }
                     td.digest { code { (package.sha256) } }
                     td.number { (format_bytes(package.size)) }
                 }

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use provender_foundation::address::{RepositoryName, Tool, split_query, split_subdir};
-use provender_foundation::version::ModuleVersion;
+use provender_foundation::version::{ModuleConstraints, ModuleVersion, VersionTag};
 use provender_mirror::CatalogId;
 
 use crate::routing::request::form_field;
@@ -12,12 +12,15 @@ use crate::routing::request::form_field;
 /// HCL puts a source in double quotes, and the output of `provender` puts it in backticks.
 const QUOTES: [char; 2] = ['"', '`'];
 
+/// The characters of the operators in a version constraint.
+pub(super) const OPERATORS: [char; 5] = ['~', '<', '>', '=', '!'];
+
 /// What a visitor searches for.
 #[derive(Debug)]
 pub(super) struct SearchQuery {
     /// The words, all of which must match.
     terms: Vec<Term>,
-    /// The version or tag that the results link to. A package that lacks it is still a result.
+    /// The version, tag or constraint that the results link to. A package that lacks it is still a result.
     version: Option<String>,
 }
 
@@ -26,7 +29,7 @@ struct Term {
     text: String,
     /// The `//SUBDIR` of a source. It selects a submodule, but need not exist.
     subdir: String,
-    /// The version or tag in `ADDRESS@VERSION`, or in Terragrunt's `tfr://ADDRESS?version=VERSION`.
+    /// The version in `ADDRESS@VERSION`, `SOURCE?ref=TAG` or Terragrunt's `tfr://ADDRESS?version=VERSION`.
     version: Option<String>,
 }
 
@@ -49,33 +52,36 @@ pub(super) struct SearchMatch {
     pub(super) rank: usize,
     /// The submodules that the query has found, the best match first.
     pub(super) submodules: Vec<String>,
-    /// The version or tag to link to, which the package may lack.
+    /// The `//SUBDIR` that the query names, which the package may lack.
+    pub(super) subdir: Option<String>,
+    /// The version, tag or constraint to link to, which the package may lack.
     pub(super) version: Option<String>,
 }
 
 impl SearchQuery {
     pub(super) fn parse(query: &str) -> Self {
-        // Of pasted HCL or output, only the source and an exact version count.
-        let parts = query.split(QUOTES);
-        let source = parts.clone().skip(1).step_by(2).find(|text| text.contains('/'));
-        let mut words: Vec<_> = source.unwrap_or(query).split_whitespace().collect();
-        if source.is_some() {
-            let mut first_words = parts.filter_map(|part| part.split_whitespace().next());
-            words.extend(first_words.find(|word| is_version(word)));
-        }
+        // Of pasted HCL or output, only the source and its version count.
+        let parts: Vec<_> = query.split(QUOTES).collect();
+        let source = parts.iter().copied().skip(1).step_by(2).find(|text| text.contains('/'));
 
         let mut terms = Vec::new();
-        let mut version = None;
-        for word in words.into_iter().map(|word| word.trim_matches(QUOTES).trim_end_matches('/')) {
+        let mut versions = Vec::new();
+        for word in split_words(source.unwrap_or(query)) {
             // A version follows a name. The first word may be an IP address.
-            if !terms.is_empty() && is_version(word) {
-                version = Some(word.to_owned());
+            if !terms.is_empty() && (is_version(&word) || is_constraint(&word)) {
+                versions.push(word);
             } else {
-                terms.push(Term::new(word));
+                let mut term = Term::new(&word);
+                versions.extend(term.version.take());
+                terms.push(term);
             }
         }
+        if source.is_some() && versions.is_empty() {
+            versions.extend(pasted_version(&parts).map(str::to_owned));
+        }
 
-        let version = terms.iter().find_map(|term| term.version.clone()).or(version);
+        versions.dedup();
+        let version = (!versions.is_empty()).then(|| versions.join(", "));
         Self { terms, version }
     }
 
@@ -126,7 +132,9 @@ impl SearchQuery {
 
         let mut submodules: Vec<_> = found.into_iter().cloned().collect();
         submodules.sort_by_cached_key(|path| (Reverse(self.count_matches(path)), path.len()));
-        Some(SearchMatch { rank, submodules, version })
+        let mut subdirs = self.terms.iter().map(|term| &term.subdir);
+        let subdir = subdirs.find(|subdir| !matches!(subdir.as_str(), "" | ".")).cloned();
+        Some(SearchMatch { rank, submodules, subdir, version })
     }
 
     /// How many words of the query match the submodule at `path`.
@@ -147,6 +155,10 @@ impl Term {
             word = source.trim_start_matches('/');
             let (_, query) = word.split_once('?').unwrap_or_default();
             version = form_field(query.as_bytes(), "version").unwrap_or(version);
+        } else if let Some((_, query)) = word.split_once('?') {
+            // A branch or a commit is no version of a repository.
+            let tag = form_field(query.as_bytes(), "ref").filter(|name| is_version_tag(name));
+            version = tag.unwrap_or(version);
         }
         let text = normalize(&plain_address(word));
 
@@ -216,6 +228,42 @@ pub(super) fn existing_submodules(found: &[String], existing: &BTreeSet<String>)
     paths
 }
 
+/// Splits `text` at spaces, except for those within a constraint such as `>= 1.0, < 2.0`.
+fn split_words(text: &str) -> Vec<String> {
+    let mut words: Vec<String> = Vec::new();
+    for word in text.split_whitespace() {
+        let word = word.trim_matches(QUOTES).trim_end_matches('/');
+        match words.last_mut() {
+            Some(last) if last.ends_with(OPERATORS) || last.ends_with(',') => {
+                last.extend([" ", word])
+            }
+            Some(_) | None => words.push(word.to_owned()),
+        }
+    }
+    words
+}
+
+/// The `version` argument in pasted HCL, or the version that follows a name in pasted output. `parts`
+/// are the text between its quotes.
+fn pasted_version<'q>(parts: &[&'q str]) -> Option<&'q str> {
+    let is_argument = |before: &str| {
+        let name = before.trim_end().strip_suffix('=').unwrap_or_default();
+        name.split_whitespace().next_back() == Some("version")
+    };
+    let argument = parts.windows(2).find(|pair| is_argument(pair[0])).map(|pair| pair[1].trim());
+
+    let mut first_words = parts.iter().copied().filter_map(|part| part.split_whitespace().next());
+    argument.filter(|text| !text.is_empty()).or_else(|| first_words.find(|word| is_version(word)))
+}
+
+fn is_constraint(word: &str) -> bool {
+    word.contains(OPERATORS) && word.parse::<ModuleConstraints>().is_ok()
+}
+
+fn is_version_tag(name: &str) -> bool {
+    VersionTag::parse(name).is_some_and(|tag| tag.name() == name)
+}
+
 /// Requires a dot, since a number alone is more likely part of a name, as in `route 53`.
 fn is_version(word: &str) -> bool {
     word.contains('.') && word.to_lowercase().parse::<ModuleVersion>().is_ok()
@@ -257,7 +305,13 @@ mod tests {
             ("published `a.test/acme/fabric/gcp` 1.2.0 (3 files, 1.5 KiB)", Some("1.2.0")),
             ("tfr:///acme/fabric/gcp//modules/route53?version=1.2.0", Some("1.2.0")),
             (r#"source = "acme/fabric/gcp" version = "1.2.0""#, Some("1.2.0")),
-            (r#"source = "acme/fabric/gcp" version = ">= 1.2.0""#, None),
+            (r#"source = "acme/fabric/gcp" version = ">= 1.2.0""#, Some(">= 1.2.0")),
+            (r#"required_version = ">= 1.5" source = "acme/fabric/gcp""#, None),
+            ("acme/fabric/gcp@~>1.0", Some("~>1.0")),
+            ("acme/fabric/gcp@>= 1.0, < 2.0 route", Some(">= 1.0, < 2.0")),
+            ("fabric >= 1 <2", Some(">= 1, <2")),
+            ("git::https://a.test/acme/fabric.git?ref=v1.2.0", Some("v1.2.0")),
+            ("git::https://a.test/acme/fabric.git?ref=main", None),
             ("acme/fabric/gcp/ V1.2.0", Some("V1.2.0")),
             ("route 53", None),
         ] {

@@ -12,6 +12,7 @@ use provender_packages::report::{format_bytes, pluralize};
 use provender_protocols::signature::Verdict;
 use provender_settings::format_utc_minute;
 
+use crate::monitoring::damage::DamagedEntries;
 use crate::page::directory::CatalogKind;
 use crate::routing::request::query_parameter;
 
@@ -83,6 +84,22 @@ pub(super) fn latest_healthy<'e>(
     latest(&healthy)
 }
 
+/// Whether clients can install `entry`, at least on some platforms.
+pub(super) fn is_installable(entry: &Entry, damaged: &DamagedEntries) -> bool {
+    entry.status().is_listed() && !damaged.is_total(&entry.id())
+}
+
+/// The entry of [`newest_first`] to offer: the latest healthy one, or else one that works on some
+/// platforms, or else the [`latest`].
+pub(super) fn best<'e>(entries: &[&'e Entry], damaged: &DamagedEntries) -> Option<&'e Entry> {
+    let mut installable = entries.to_vec();
+    installable.retain(|entry| is_installable(entry, damaged));
+
+    latest_healthy(entries, &damaged.ids())
+        .or_else(|| latest(&installable))
+        .or_else(|| latest(entries))
+}
+
 /// The size of all packages of an entry; `None` if it has none.
 pub(super) fn total_size(catalog: &Catalog, entry: &Entry) -> Option<String> {
     let sizes = entry.files(&catalog.id).into_iter().map(|file| file.size);
@@ -100,10 +117,12 @@ pub(super) fn status_label(status: &Status) -> (&'static str, &'static str) {
 }
 
 /// The status of `entry`. One that is deprecated or among the `damaged` is not called available.
-pub(super) fn status_badge(entry: &Entry, damaged: &BTreeSet<EntryId>) -> Markup {
+pub(super) fn status_badge(entry: &Entry, damaged: &DamagedEntries) -> Markup {
     let is_listed = entry.status().is_listed();
-    let (label, class) = if is_listed && damaged.contains(&entry.id()) {
+    let (label, class) = if is_listed && damaged.is_total(&entry.id()) {
         ("damaged", "bad")
+    } else if is_listed && damaged.platforms(&entry.id()).is_some() {
+        ("partly damaged", "warn")
     } else if is_listed && entry.deprecation().is_some() {
         ("deprecated", "warn")
     } else {

@@ -88,7 +88,7 @@ async fn read_module(state: &ServerState, id: &CatalogId) -> Option<IndexedModul
     let entries = newest_first(catalog);
     let known = state.submodules.get(id);
 
-    let mut damaged = state.damaged_entries(id);
+    let mut damaged = state.damaged_entries(id).ids();
     for _ in 0..MAX_TRIED_VERSIONS {
         let entry = latest_healthy(&entries, &damaged)?.id();
         let (package, file) = catalog.module_package(&entry)?;

@@ -452,7 +452,9 @@ fn search_finds_submodules_sources_and_repository_names() {
     write_module(cx, "registry.terraform.io/zeta/net-vpc/google", &["1.0.0"]);
     write_module(cx, "registry.terraform.io/zeta/example/any", &["1.0.0"]);
     let source = "github.com/acme/dns";
-    let repository = json!({ "source": source, "refs": {}, "bundles": [] });
+    let commit = "1".repeat(40);
+    let refs = json!({ "refs/tags/v1.2.0": commit, "refs/tags/v2.0.0": commit });
+    let repository = json!({ "source": source, "refs": refs, "bundles": [] });
     let id = format!("git/{}", archive_digest(source.as_bytes()));
     write_catalog(cx, &id, &[json!({ "contents": { "repository": repository } })]);
 
@@ -475,10 +477,17 @@ fn search_finds_submodules_sources_and_repository_names() {
         assert_eq!(browser.text(".results a"), expected, "{query}");
     }
 
-    for (query, expected) in
-        [("acme/vpc/aws@9.0.0", "no version 9.0.0"), ("zeta/example/any@v1.0.0", "1.0.0")]
-    {
-        browser.open(&format!("{}?q={query}", server.url));
+    search(&mut browser, &server, "github.com/acme/dns//zones");
+    assert_has(&browser.text(".results"), &["not searched for zones"], &[]);
+
+    for (query, expected) in [
+        ("acme/vpc/aws@9.0.0", "no version 9.0.0"),
+        ("zeta/example/any@v1.0.0", "1.0.0"),
+        ("github.com/acme/dns@~> 1.0", "v1.2.0"),
+        ("github.com/acme/dns?ref=v1.2.0", "v1.2.0"),
+        ("github.com/acme/dns?ref=v2", "no tag v2"),
+    ] {
+        search(&mut browser, &server, query);
         assert_eq!(browser.text(".results .latest"), expected, "{query}");
     }
 
@@ -488,7 +497,7 @@ fn search_finds_submodules_sources_and_repository_names() {
     assert_has(&browser.text("figure code"), &["//modules/karpenter"], &[]);
 }
 
-fn search(browser: &mut Browser, server: &MirrorServer, query: &str) {
+pub(super) fn search(browser: &mut Browser, server: &MirrorServer, query: &str) {
     let encoded: String = byte_serialize(query.as_bytes()).collect();
     browser.open(&format!("{}?q={encoded}", server.url));
 }

@@ -118,7 +118,7 @@ fn pages_need_the_token_and_never_show_it() {
 #[test]
 fn long_lists_have_pages_and_survive_a_damaged_catalog() {
     let Fixture { cx, .. } = Fixture::standard();
-    let package = json!({ "sha256": "0".repeat(64), "size": 1 });
+    let package = json!({ "sha256": archive_digest(b"x"), "size": 1 });
     let release = |minor| json!({ "version": format!("1.{minor}.0"), "package": package });
     let entries: Vec<_> =
         (0..1000).map(|minor| json!({ "contents": { "module": release(minor) } })).collect();
@@ -128,6 +128,8 @@ fn long_lists_have_pages_and_survive_a_damaged_catalog() {
         write_catalog(&cx, &id(index), if index == 0 { &entries } else { &entries[..1] });
     }
     cx.write(&format!("mirror/catalogs/{}.json", id(1)), "damaged");
+    // The list offers only a version whose package is intact.
+    cx.write(&format!("mirror/{}/1.999.0/module.zip", id(0)), "x");
 
     let server = MirrorServer::start(&cx, "mirror");
     let page = |path: &str| get_html(&server, path).text();
