@@ -282,7 +282,7 @@ pub(crate) enum Command {
     /// changes.
     ///
     /// With `--invert`, prints the modules that require one package, each with file and line, and
-    /// marks the constraints that exclude its newest version.
+    /// marks the constraints that exclude its newest version, or each other.
     #[command(arg = third_format(Format::Mermaid), args = shared_options(RESOLVE))]
     #[command(short_help_adds = &["mirror", "chdir", "tool"])]
     #[command(example = "tree --invert hashicorp/aws")]

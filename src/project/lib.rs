@@ -48,12 +48,12 @@ pub use lock::{
     unlocked_provider_errors, version_hint,
 };
 pub use resolve::{
-    CachedPackageLoader, CallPackage, LoadedLocks, LoadedPackage, ModuleReadMode,
-    ModuleReadOptions, ModuleSelector, PackageLoader, RequiredPackages, RequiredProviderVersions,
-    ResolveOptions, ResolvedCall, ResolvedRoot, Resolver, UnusedEntries, VersionOverrides,
-    conflict_reason, constraint_lines, constraint_place, downgrade_error, find_required_packages,
-    lock_again, resolve_for_display, source_version_error, unknown_constraints_hint,
-    warn_about_unchecked_upgrade,
+    CachedPackageLoader, CallPackage, ConstraintConflicts, LoadedLocks, LoadedPackage,
+    ModuleReadMode, ModuleReadOptions, ModuleSelector, PackageLoader, RequiredPackages,
+    RequiredProviderVersions, ResolveOptions, ResolvedCall, ResolvedRoot, Resolver, UnusedEntries,
+    VersionOverrides, conflict_reason, constraint_lines, constraint_place, downgrade_error,
+    find_required_packages, lock_again, resolve_for_display, show_dependents, source_version_error,
+    unknown_constraints_hint, warn_about_unchecked_upgrade,
 };
 pub use roots::{
     ConfigRequirements, ConfiguredRoot, CopyRecord, DependencyScope, FoundRoots, HashCommand,

@@ -34,6 +34,8 @@ pub(super) struct ErrorReport {
 #[derive(PartialEq, Eq, Hash)]
 enum ErrorGroupKey<'e> {
     Reason(&'e ReasonKind, ErrorKind, Option<&'e RequestFailure>),
+    /// A conflict, with the constraints that take part in it.
+    Conflict(&'e ReasonKind, ErrorKind, BTreeSet<&'e String>),
     /// The messages of an error in one of several root modules, without its paths and locations.
     Messages(Vec<String>),
     Error(&'e Diagnostic),
@@ -43,6 +45,12 @@ impl<'e> ErrorGroupKey<'e> {
     fn new(error: &'e Diagnostic) -> Self {
         match error.reason() {
             Some(reason) if !is_verbose() => {
+                // In one list, the constraints of different conflicts would seem to exclude each other.
+                if matches!(reason.kind, ReasonKind::Contradiction(_)) {
+                    let constraints = reason.facts.iter().map(|fact| &fact.subject).collect();
+                    return Self::Conflict(&reason.kind, error.kind(), constraints);
+                }
+
                 let is_host = matches!(reason.kind, ReasonKind::Host(_));
                 let failure = if is_host { error.request_failure() } else { None };
                 Self::Reason(&reason.kind, error.kind(), failure)
@@ -191,13 +199,15 @@ impl ErrorReport {
         // "cannot ...".
         let report = match ErrorGroupKey::new(errors[0]) {
             ErrorGroupKey::Reason(kind, error_kind, _)
+            | ErrorGroupKey::Conflict(kind, error_kind, _)
                 if error_kind == ErrorKind::Difference || has_variants(errors) =>
             {
                 Self::for_reason(kind, errors)
             }
-            ErrorGroupKey::Reason(..) | ErrorGroupKey::Messages(_) | ErrorGroupKey::Error(_) => {
-                Self::for_roots(errors)
-            }
+            ErrorGroupKey::Reason(..)
+            | ErrorGroupKey::Conflict(..)
+            | ErrorGroupKey::Messages(_)
+            | ErrorGroupKey::Error(_) => Self::for_roots(errors),
         };
         Self { hints: hint_texts(errors), ..report }
     }

@@ -249,7 +249,7 @@ impl RunArguments {
     }
 
     /// The options that select root modules in a suggested command. These are the run's own
-    /// options, unless the command would then change root modules outside `roots`. A shim has no
+    /// options, unless the command would then change or show root modules outside `roots`. A shim has no
     /// such options, so its hints name the Terragrunt unit with `--root`.
     fn root_options(&self, suggestion: &Suggestion, roots: &BTreeSet<String>) -> Vec<ShellWords> {
         // The error does not know which root module locks the package, so the user has to choose.
@@ -263,9 +263,12 @@ impl RunArguments {
             return vec![shell::literal("--recursive")];
         }
 
-        let changes_others = changes_valid_locks(suggestion) && roots.len() != self.root_count;
+        // The trees of other root modules would bury the conflict.
+        let is_tree = matches!(suggestion, Suggestion::ShowDependents(_));
+        let excludes_others =
+            (changes_valid_locks(suggestion) || is_tree) && roots.len() != self.root_count;
 
-        if !roots.is_empty() && (changes_others || self.root_count == 0) {
+        if !roots.is_empty() && (excludes_others || self.root_count == 0) {
             let real = |root: &String| {
                 self.project_files.original_of(root.as_ref()).unwrap_or_else(|| root.into())
             };

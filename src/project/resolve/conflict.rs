@@ -1,7 +1,7 @@
 //! The errors for a version that cannot be selected: which modules have constraints that exclude each
 //! other, or that only an older version than the locked one is left.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 
 use provender_configuration::DependencyGraph;
@@ -18,6 +18,78 @@ use crate::resolve::diff::ProviderChange;
 /// The maximum number of constraints that an error lists.
 const MAX_LISTED: usize = 10;
 
+/// The constraints on one provider in one root module that no version can meet together, whatever is
+/// published. Each is mapped to its opponents, and both are kept as they are printed.
+#[derive(Debug)]
+pub struct ConstraintConflicts(BTreeMap<String, Vec<String>>);
+
+impl ConstraintConflicts {
+    /// Finds the conflicts about `addr`. There are none if a version can meet all its constraints.
+    pub fn find(graph: &DependencyGraph, addr: &ProviderAddr) -> Self {
+        Self::among(graph.dependents(addr).map(|(_, provider)| &provider.constraints))
+    }
+
+    fn among<'c>(constraints: impl Iterator<Item = &'c VersionConstraints>) -> Self {
+        let distinct: BTreeMap<_, _> = constraints.map(|each| (each.to_string(), each)).collect();
+        let all: Vec<_> = distinct.into_values().collect();
+        if !are_contradictory(&all) {
+            return Self(BTreeMap::new());
+        }
+
+        // One that is impossible by itself would conflict with all others.
+        let (impossible, possible): (Vec<_>, Vec<_>) =
+            all.iter().copied().partition(|each| each.is_contradictory());
+        let mut groups: Vec<_> = impossible.into_iter().map(|each| vec![each]).collect();
+        for (index, &first) in possible.iter().enumerate() {
+            let pairs = possible[index + 1..].iter().map(|&second| vec![first, second]);
+            groups.extend(pairs.filter(|pair| are_contradictory(pair)));
+        }
+
+        // With `!=`, it can take three or more.
+        if groups.is_empty() {
+            groups.push(minimal_contradiction(all));
+        }
+
+        let mut opponents = BTreeMap::<String, Vec<String>>::new();
+        for group in &groups {
+            for member in group {
+                let others = group.iter().filter(|other| *other != member).map(ToString::to_string);
+                opponents.entry(member.to_string()).or_default().extend(others);
+            }
+        }
+        Self(opponents)
+    }
+
+    /// The constraints that conflict with `constraints`, which are none if it is impossible by itself.
+    /// `None` if it has no part in a conflict.
+    pub fn opponents(&self, constraints: &VersionConstraints) -> Option<&[String]> {
+        self.0.get(&constraints.to_string()).map(Vec::as_slice)
+    }
+
+    fn contains(&self, constraints: &VersionConstraints) -> bool {
+        self.opponents(constraints).is_some()
+    }
+}
+
+fn are_contradictory(all: &[&VersionConstraints]) -> bool {
+    let mut joined = VersionConstraints::default();
+    for constraints in all {
+        joined.add(constraints);
+    }
+    joined.is_contradictory()
+}
+
+/// Drops each of `all` that the contradiction does not need.
+fn minimal_contradiction(mut all: Vec<&VersionConstraints>) -> Vec<&VersionConstraints> {
+    for index in (0..all.len()).rev() {
+        let dropped = all.remove(index);
+        if !are_contradictory(&all) {
+            all.insert(index, dropped);
+        }
+    }
+    all
+}
+
 /// The error for `constraints` on `addr` that exclude each other, which no lock file can repair.
 pub(crate) fn contradiction_error(
     graph: &DependencyGraph,
@@ -25,8 +97,9 @@ pub(crate) fn contradiction_error(
     constraints: &VersionConstraints,
     tool: Tool,
 ) -> Diagnostic {
+    let conflicts = ConstraintConflicts::find(graph, addr);
     let dependents =
-        graph.dependents(addr).filter(|(_, provider)| !provider.constraints.is_empty());
+        graph.dependents(addr).filter(|(_, provider)| conflicts.contains(&provider.constraints));
     let places = dependents.map(|(key, provider)| {
         (provider.constraints.to_string(), constraint_place(key, &provider.location))
     });
@@ -46,8 +119,8 @@ pub fn constraint_place(key: &str, location: &Location) -> String {
     }
 }
 
-/// The reason by which the conflicts about `package` in many root modules are printed as one. Each
-/// constraint comes with its [`constraint_place`].
+/// The reason by which root modules share an error if the same `constraints` on `package` conflict in
+/// them. Each constraint comes with its [`constraint_place`].
 pub fn conflict_reason(
     package: &impl ToString,
     constraints: impl Iterator<Item = (String, String)>,
@@ -98,11 +171,15 @@ pub(super) fn explain_conflict(
     addr: &ProviderAddr,
     tool: Tool,
 ) -> Diagnostic {
-    let dependents: Vec<_> =
+    let mut dependents: Vec<_> =
         graph.dependents(addr).filter(|(_, provider)| !provider.constraints.is_empty()).collect();
     if dependents.len() <= 1 && dependents.iter().all(|(key, _)| key.is_empty()) {
         return error;
     }
+
+    // Those that conflict come first, since a long list is cut.
+    let conflicts = ConstraintConflicts::find(graph, addr);
+    dependents.sort_by_key(|(_, provider)| !conflicts.contains(&provider.constraints));
 
     let lines = constraint_lines(dependents.iter().map(|(key, provider)| {
         let text = provider.constraints.to_string();
@@ -116,10 +193,12 @@ pub(super) fn explain_conflict(
         return error;
     }
 
-    let addr = addr.for_display(tool);
-    let invert =
-        hint!("run ", Suggestion::ShowDependents(addr), " to see all modules that require it");
-    error.hint(invert)
+    error.hint(hint!("run ", show_dependents(addr, tool), " to see all modules that require it"))
+}
+
+/// The command that explains a conflict about `addr`.
+pub fn show_dependents(addr: &ProviderAddr, tool: Tool) -> Suggestion {
+    Suggestion::ShowDependents(addr.for_display(tool))
 }
 
 /// The command for providers whose locked versions no longer fit.
@@ -203,4 +282,33 @@ pub(super) fn unavailable_error(
 pub(crate) fn as_downgrade(error: Diagnostic) -> Diagnostic {
     let reason = error.reason().map(|reason| ReasonKind::Downgrade.with(reason.facts.clone()));
     error.with_reason(reason)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_constraints_that_exclude_each_other_are_in_conflict() {
+        for (constraints, expected) in [
+            (">= 1.0 | < 2.0 | ", ""),
+            (">= 1.0 | < 2.0 | >= 2.0 | ", "< 2.0.0: >= 2.0.0 | >= 2.0.0: < 2.0.0"),
+            (
+                "1.0.0 | >= 2.0 | ~> 3.0",
+                "1.0.0: >= 2.0.0 & ~> 3.0 | >= 2.0.0: 1.0.0 | ~> 3.0: 1.0.0",
+            ),
+            (">= 1.0 | < 1.0, > 2.0", "< 1.0.0, > 2.0.0: "),
+            (
+                ">= 1.0 | <= 1.0 | != 1.0.0 | < 9.0",
+                "!= 1.0.0: <= 1.0.0 & >= 1.0.0 | <= 1.0.0: != 1.0.0 & >= 1.0.0 | >= 1.0.0: != 1.0.0 & <= 1.0.0",
+            ),
+        ] {
+            let all: Vec<VersionConstraints> =
+                constraints.split('|').map(|text| text.parse().unwrap()).collect();
+
+            let found = ConstraintConflicts::among(all.iter()).0;
+            let found = found.iter().map(|(own, others)| format!("{own}: {}", others.join(" & ")));
+            assert_eq!(found.collect::<Vec<_>>().join(" | "), expected, "{constraints}");
+        }
+    }
 }

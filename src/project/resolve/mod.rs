@@ -26,11 +26,11 @@ mod resolved;
 mod resolver;
 mod unused;
 
-pub(crate) use conflict::{as_downgrade, contradiction_error};
 pub use conflict::{
-    conflict_reason, constraint_lines, constraint_place, downgrade_error, lock_again,
-    source_version_error,
+    ConstraintConflicts, conflict_reason, constraint_lines, constraint_place, downgrade_error,
+    lock_again, show_dependents, source_version_error,
 };
+pub(crate) use conflict::{as_downgrade, contradiction_error};
 pub use diff::UnusedEntries;
 pub(crate) use diff::{LockDiff, ModuleChange, ProviderChange, note_kept_providers};
 pub(crate) use driver::{Batch, ParsePurpose, ParsedRoot, run_in_batches};

@@ -5,11 +5,13 @@ use std::path::{Path, PathBuf};
 
 use provender_configuration::{DependencyGraph, GraphCall, GraphModule, RootModule, UnitSource};
 use provender_foundation::address::{CallKey, ModuleSource, ProviderAddr, Tool, split_subdir};
-use provender_foundation::diagnostic::with_causes;
+use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_foundation::fs::real_path;
 use provender_foundation::version::Prereleases;
 use provender_packages::context::RunContext;
-use provender_project::{ConfiguredRoot, DependencyAddr, DependencyRelease};
+use provender_project::{
+    ConfiguredRoot, ConstraintConflicts, DependencyAddr, DependencyRelease, show_dependents,
+};
 
 use crate::candidates::{ReleaseLists, names_package};
 use crate::tree::report::{DependencyEdge, NewerVersion, ProviderVersions};
@@ -26,6 +28,14 @@ impl<'t> InvertTarget<'t> {
     pub(super) fn new(context: &RunContext<'_>, address: &'t str) -> Self {
         let dir = real_path(&context.resolve_path(Path::new(address))).ok();
         Self { address, dir: dir.filter(|dir| dir.is_dir()) }
+    }
+
+    /// `error` without the advice to show this very tree.
+    pub(super) fn without_own_hint(&self, error: Diagnostic, tool: Tool) -> Diagnostic {
+        match ProviderAddr::parse(self.address, tool) {
+            Ok(addr) => error.without_suggestion(&show_dependents(&addr, tool)),
+            Err(_) => error,
+        }
     }
 
     fn is_dir(&self, dir: &Path) -> bool {
@@ -77,6 +87,7 @@ pub(super) async fn dependencies_on(
 ) -> Vec<DependencyEdge> {
     let mut found = Vec::from_iter(target.unit_source_edge(&root.module));
     if let Ok(addr) = ProviderAddr::parse(target.address, root.module.tool) {
+        let conflicts = ConstraintConflicts::find(graph, &addr);
         for (key, provider) in graph.dependents(&addr) {
             let selected = versions.get(&addr).map(DependencyRelease::from_provider);
             let newer =
@@ -88,7 +99,8 @@ pub(super) async fn dependencies_on(
             });
 
             let dependency = DependencyEdge::from_provider(key, provider, versions);
-            found.push(DependencyEdge { is_target: true, newer, ..dependency });
+            let conflicts_with = conflicts.opponents(&provider.constraints).map(<[String]>::to_vec);
+            found.push(DependencyEdge { is_target: true, newer, conflicts_with, ..dependency });
         }
     }
 

@@ -59,7 +59,10 @@ pub async fn tree(
     let mut trees = Vec::new();
     let mut failures = Vec::new();
     for (root, result) in roots.iter().zip(results) {
-        let in_root = |error: Diagnostic| root.error("resolve", error);
+        let in_root = |error: Diagnostic| match &target {
+            Some(target) => root.error("resolve", target.without_own_hint(error, root.module.tool)),
+            None => root.error("resolve", error),
+        };
         let resolved = match result {
             Ok(resolved) => resolved,
             Err(error) => {

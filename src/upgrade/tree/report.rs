@@ -44,6 +44,9 @@ pub struct DependencyEdge {
     pub is_target: bool,
     /// The newest version of the package that `--invert` names, if that is newer than `version`.
     pub newer: Option<NewerVersion>,
+    /// If the constraints on the provider that `--invert` names are part of a conflict: those that they
+    /// exclude. Empty if no version can meet them even by themselves.
+    pub conflicts_with: Option<Vec<String>>,
 }
 
 /// The newest version that the release rules allow.
@@ -72,6 +75,7 @@ impl DependencyEdge {
             constraints: provider.constraints.to_string(),
             location: provider.location.clone(),
             is_unresolved: false,
+            conflicts_with: None,
             is_target: false,
             newer: None,
         }
@@ -87,6 +91,7 @@ impl DependencyEdge {
             constraints: call.constraints.as_ref().map(ToString::to_string).unwrap_or_default(),
             location: call.location.clone(),
             is_unresolved: !module.is_read,
+            conflicts_with: None,
             is_target: false,
             newer: None,
         }

@@ -28,6 +28,8 @@ struct RequirementStep {
     requirement: String,
     /// The newest version, if the requirement rules it out.
     excluded: Option<String>,
+    /// See [`DependencyEdge::conflicts_with`].
+    conflicts_with: Option<Vec<String>>,
 }
 
 #[derive(Default)]
@@ -35,16 +37,16 @@ struct RootModuleGroup {
     roots: Vec<String>,
     /// The files and lines of each step, keyed by the index of the path and of the step in it.
     locations: BTreeMap<(usize, usize), BTreeSet<String>>,
-    /// How many requirements have no path, because they allow the newest version, or repeat another.
+    /// How many requirements have no path, because they hold nothing back, or repeat another.
     omitted: usize,
 }
 
 /// Draws a tree for each version of the package that `--invert` names, with up to `depth` levels of
-/// the modules that require it. If a requirement excludes the newest version, those that allow it
-/// are only counted, except with `-v`.
+/// the modules that require it. If requirements conflict, or one excludes the newest version, the
+/// others are only counted, except with `-v`.
 pub(crate) fn inverted_tree_lines(trees: &[DependencyTree], depth: usize) -> Lines {
     let mut edges = trees.iter().flat_map(|tree| &tree.dependencies);
-    let shows_all = is_verbose() || edges.all(|edge| excluded_version(edge).is_none());
+    let allows_newest = edges.all(|edge| excluded_version(edge).is_none());
 
     let mut groups: BTreeMap<TreeShape, RootModuleGroup> = BTreeMap::new();
     for tree in trees {
@@ -58,17 +60,16 @@ pub(crate) fn inverted_tree_lines(trees: &[DependencyTree], depth: usize) -> Lin
             let mut seen = BTreeSet::new();
             let (paths, omitted): (Vec<_>, Vec<_>) =
                 paths_to_root(tree, targets, depth).into_iter().partition(|path| {
-                    let is_wanted =
-                        shows_all || targets.len() == 1 || excluded_version(path[0]).is_some();
                     let is_first = path.get(1).is_none_or(|call| {
                         seen.insert((
                             &call.address,
                             &call.version,
+                            &path[0].constraints,
                             path[0].location.line,
                             &path[0].location.file,
                         ))
                     });
-                    is_wanted && (is_first || is_verbose())
+                    is_verbose() || (is_first && is_relevant(path[0], targets, allows_newest))
                 });
 
             let group = groups.entry(TreeShape::new(tree, targets, &paths)).or_default();
@@ -78,6 +79,22 @@ pub(crate) fn inverted_tree_lines(trees: &[DependencyTree], depth: usize) -> Lin
     }
 
     draw(groups.iter().map(|(shape, group)| group.to_node(shape)))
+}
+
+/// Whether `edge` is drawn without `-v`. `targets` are all requirements of its package in its root
+/// module, and `allows_newest` says that no root module holds the package back.
+fn is_relevant(edge: &DependencyEdge, targets: &[&DependencyEdge], allows_newest: bool) -> bool {
+    if has_conflict(targets) {
+        return edge.conflicts_with.is_some();
+    }
+
+    // If no published version fits, a lower bound may be the cause, too.
+    let may_block = edge.call.is_none() && edge.version.is_none() && !edge.constraints.is_empty();
+    allows_newest || targets.len() == 1 || may_block || excluded_version(edge).is_some()
+}
+
+fn has_conflict(targets: &[&DependencyEdge]) -> bool {
+    targets.iter().any(|target| target.conflicts_with.is_some())
 }
 
 /// The newest version, if the constraints of `edge` rule it out.
@@ -119,7 +136,7 @@ impl TreeShape {
 
         Self {
             order: (SourceSortKey::new(&first.address), version),
-            heading: package_label(first) + &newer_note(targets),
+            heading: package_label(first) + &version_note(targets),
             paths: paths.iter().map(|path| path.iter().map(step).collect()).collect(),
         }
     }
@@ -133,6 +150,7 @@ impl RequirementStep {
         Self {
             requirement: abbreviate(&shorten_sources(&requirement)),
             excluded: excluded_version(dependency).cloned(),
+            conflicts_with: dependency.conflicts_with.clone(),
         }
     }
 
@@ -144,11 +162,16 @@ impl RequirementStep {
             all => all.join(", "),
         };
 
-        let mut label = format!("{} ({locations})", self.requirement);
-        if let Some(version) = &self.excluded {
-            label.extend([", which excludes ", version]);
-        }
-        label
+        let remark = match (self.conflicts_with.as_deref(), &self.excluded) {
+            (Some([]), _) => ", which no version can meet".to_owned(),
+            (Some(others), _) => {
+                let others: Vec<_> = others.iter().map(|other| format!("`{other}`")).collect();
+                format!(", which conflicts with {}", format_list(&others))
+            }
+            (None, Some(version)) => format!(", which excludes {version}"),
+            (None, None) => String::new(),
+        };
+        format!("{} ({locations}){remark}", self.requirement)
     }
 }
 
@@ -190,7 +213,11 @@ impl RootModuleGroup {
     }
 }
 
-fn newer_note(targets: &[&DependencyEdge]) -> String {
+fn version_note(targets: &[&DependencyEdge]) -> String {
+    if has_conflict(targets) {
+        return " (the constraints conflict)".to_owned();
+    }
+
     match targets.iter().find_map(|target| target.newer.as_ref()) {
         None => String::new(),
         Some(newer) if targets.iter().any(|target| excluded_version(target).is_some()) => {

@@ -1,5 +1,7 @@
 //! `tree`, and the same explanation for conflicts in `install` and `lock`.
 
+mod conflicts;
+
 use insta::assert_snapshot;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::module_tree::{publish_far, with_module_tree};
