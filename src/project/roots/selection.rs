@@ -327,7 +327,10 @@ fn check_search(
             }
             note_possible_roots(context, &discovered);
         }
-        SearchMode::Current => discovered = discovered.require_current()?,
+        SearchMode::Current => {
+            discovered = discovered.require_current()?;
+            note_uncertain_libraries(context, &discovered);
+        }
         SearchMode::Lenient => {}
     }
 
@@ -359,24 +362,30 @@ pub(super) fn note_libraries(context: &RunContext<'_>, discovered: &DiscoveredRo
 
 /// Names the skipped directories that may be root modules, for commands that claim to cover all.
 pub(super) fn note_possible_roots(context: &RunContext<'_>, discovered: &DiscoveredRootModules) {
-    let quote = |names: &[String]| -> Vec<_> {
-        let skipped = names.iter().filter(|name| !is_named_root(context, name));
-        skipped.map(|name| format!("`{name}`")).collect()
-    };
-
-    let names = quote(&discovered.unchecked_templates);
+    let names = quote_skipped(context, &discovered.unchecked_templates);
     if !names.is_empty() {
         context
             .note(&format!("note: skipped templates without a checked copy: {}", names.join(", ")));
     }
 
-    let names = quote(&discovered.uncertain_libraries);
+    note_uncertain_libraries(context, discovered);
+}
+
+/// Names the skipped libraries that may be root modules, also for the commands that write lock files.
+fn note_uncertain_libraries(context: &RunContext<'_>, discovered: &DiscoveredRootModules) {
+    let names = quote_skipped(context, &discovered.uncertain_libraries);
     if !names.is_empty() {
         context.note(&format!(
             "note: skipped {} for lack of a backend or lock file; pass `--root DIR` for a root module, or `--exclude DIR` for a library",
             names.join(", ")
         ));
     }
+}
+
+/// Those of `names` that `--root` does not select, in backticks.
+fn quote_skipped(context: &RunContext<'_>, names: &[String]) -> Vec<String> {
+    let skipped = names.iter().filter(|name| !is_named_root(context, name));
+    skipped.map(|name| format!("`{name}`")).collect()
 }
 
 /// The error for hidden directories that have a lock file, if git cannot tell whether it tracks them.

@@ -537,7 +537,7 @@ fn excluded_directories_are_skipped() {
 
     fixture.cx.write("provender.hcl", "exclude = [\"d\"]\n");
     let outcome = recursive(&fixture, []).expect_code(0);
-    assert!(!outcome.stderr.contains("--exclude"), "{outcome}");
+    assert!(!outcome.stderr.contains("matches no directory"), "{outcome}");
 }
 
 #[cfg(unix)]

@@ -240,7 +240,7 @@ fn recursive_list_groups_spellings_sorts_tags_and_survives_a_broken_lock_file() 
 }
 
 #[test]
-fn checks_name_skipped_directories_that_may_be_root_modules() {
+fn commands_name_skipped_directories_that_may_be_root_modules() {
     let fixture = Fixture::standard();
     fixture.cx.write("live/main.tf", "terraform {\n  backend \"local\" {}\n}\n");
     fixture.cx.write("new/main.tf", "module \"a\" {\n  source = \"./inner\"\n}\n");
@@ -249,11 +249,22 @@ fn checks_name_skipped_directories_that_may_be_root_modules() {
         fixture.cx.write(&format!("{dir}/main.tf"), "resource \"net_link\" \"a\" {}\n");
     }
 
-    for line in ["lock -r --check", "install -r --locked", "verify -r --registry"] {
+    for line in [
+        "lock -r --check",
+        "install -r --locked",
+        "verify -r --registry",
+        "lock -r",
+        "install -r",
+        "upgrade -r",
+        "outdated -r",
+    ] {
         let outcome = fixture.cx.run(line.split(' '));
-        assert!(outcome.stderr.contains("note: skipped `new` for lack of"), "{line}: {outcome}");
+        let notes = outcome.stderr.matches("note: skipped `new` for lack of").count();
+        assert_eq!(notes, 1, "{line}: {outcome}");
     }
 
-    let outcome = fixture.run(["lock", "-r", "--check", "--exclude", "new"]).expect_code(0);
-    assert!(!outcome.stderr.contains("skipped"), "{outcome}");
+    for line in ["lock -r --check --exclude new", "install -r --exclude new"] {
+        let outcome = fixture.cx.run(line.split(' ')).expect_code(0);
+        assert!(!outcome.stderr.contains("skipped"), "{line}: {outcome}");
+    }
 }
