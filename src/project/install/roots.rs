@@ -92,7 +92,7 @@ pub async fn install_roots(
         }
     }
 
-    report_written_locks(&installs.iter().map(|install| &install.state).collect::<Vec<_>>());
+    report_written_locks(&installs.iter().map(|install| &install.state).collect::<Vec<_>>(), cache);
     results.into_iter().map(|install| Ok(install?.state.into_summary())).collect()
 }
 

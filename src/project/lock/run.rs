@@ -135,7 +135,8 @@ pub(crate) async fn lock_resolved(
     } else {
         warn_about_moving_sources(&readable, request.options.jobs).await;
     }
-    report_written_locks(&readable.iter().map(|plan| &plan.state).collect::<Vec<_>>());
+    let states: Vec<_> = readable.iter().map(|plan| &plan.state).collect();
+    report_written_locks(&states, downloader.cache);
 
     let mut changes = VersionChanges::default();
     for (index, plan) in plans.iter().enumerate() {

@@ -15,10 +15,11 @@ use provender_configuration::lockfile::{
 };
 use provender_foundation::address::{PackageId, Platform, ProviderAddr, Tool};
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, ErrorScope, Hint, LockSuggestion, Suggestion, hint, warning,
+    Diagnostic, ErrorKind, ErrorScope, Hint, Suggestion, hint, warning,
 };
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
+use provender_packages::cache::PackageCache;
 use provender_packages::report::{
     Action, ModuleOutcome, PackageOutcome, Reporter, Summary, WriteMode, pluralize,
 };
@@ -26,6 +27,7 @@ use provender_packages::report::{
 use crate::resolve::{ProviderConstraints, ResolvedRoot};
 use crate::roots::configured_root::ConfiguredRoot;
 use crate::roots::lock_hashes::{HashCommand, HashRules};
+use crate::roots::lost_platforms::{ShrunkEntry, warn_about_lost_platforms};
 
 const INHERITED_HINT: &str = "the unit uses the `.terraform.lock.hcl` of its source; to change an entry, first copy that file into the unit";
 
@@ -89,8 +91,8 @@ struct LockingResults {
     /// Whether a failure keeps the lock file from being written.
     has_failed: bool,
 
-    /// Whether a written lock has fewer platforms than the lock that it replaced.
-    has_lost_platforms: bool,
+    /// The written entries that have fewer platforms than those that they replaced.
+    shrunk: Vec<ShrunkEntry>,
     /// The lock entries that gain checksums although one of their old hashes matches no known
     /// package.
     unattributed: BTreeSet<(ProviderAddr, Version)>,
@@ -461,16 +463,16 @@ impl<'r> LockingState<'r> {
     pub(crate) fn record_written_locks(&self, new: &ProviderLocks) {
         self.note_removed_providers(new);
 
-        let platforms = |lock: &ProviderLock| lock.count_hashes(HashScheme::H1);
-        let on_disk = &self.resolved.locks().on_disk.providers;
-        let has_lost_any = new.providers.iter().any(|(addr, new)| {
-            let counterpart = || on_disk.get(&addr.with_default_registry(self.tool().other())?);
-            let old = on_disk.get(addr).or_else(counterpart);
-            old.is_some_and(|old| platforms(old) > platforms(new))
-        });
-
         let mut results = self.results.borrow_mut();
-        results.has_lost_platforms |= has_lost_any;
+        let on_disk = &self.resolved.locks().on_disk.providers;
+        for (addr, entry) in &new.providers {
+            let counterpart = addr.with_default_registry(self.tool().other());
+            let old = on_disk.get_key_value(addr).or_else(|| on_disk.get_key_value(&counterpart?));
+            let shrunk =
+                old.and_then(|old| ShrunkEntry::new(old, (addr, entry), &results.summary.packages));
+            results.shrunk.extend(shrunk);
+        }
+
         results.summary.written_lock_files.push(LOCK_FILE_NAME);
     }
 
@@ -534,10 +536,17 @@ fn label_with_root(modules: Summary, verb: &'static str, root: &ConfiguredRoot<'
 }
 
 /// Reports the changes to lock files that the user should check.
-pub fn report_written_locks(states: &[&LockingState<'_>]) {
+pub fn report_written_locks(states: &[&LockingState<'_>], cache: Option<&PackageCache>) {
     report_moves(states.iter().copied().filter(|state| state.changes_files()));
     note_older_installed_modules(states);
-    warn_about_lost_platforms(states);
+
+    let mut shrunk = Vec::new();
+    for state in states {
+        let results = state.results.borrow();
+        shrunk.extend(results.shrunk.iter().map(|entry| (state.root, entry.clone())));
+    }
+    warn_about_lost_platforms(&shrunk, cache);
+
     warn_about_unattributed_hashes(states);
 }
 
@@ -609,21 +618,4 @@ fn warn_about_unattributed_hashes(states: &[&LockingState<'_>]) {
         );
         problem.hint(hint!("run ", Suggestion::VerifyPublished, " to check it")).warn();
     }
-}
-
-/// Warns once if any lock file lacks platforms that it had.
-fn warn_about_lost_platforms(states: &[&LockingState<'_>]) {
-    let Some(state) = states.iter().find(|state| state.results.borrow().has_lost_platforms) else {
-        return;
-    };
-
-    let remedy = if state.root.project_platforms.is_some() {
-        hint!(
-            "new entries get the `platforms` of `provender.hcl`, so add any that you need there, and run ",
-            Suggestion::lock()
-        )
-    } else {
-        hint!("run ", LockSuggestion::default().platform(&"OS_ARCH"), " to add them")
-    };
-    warning!("the new lock entries lack platforms that the old ones had").hint(remedy).warn();
 }

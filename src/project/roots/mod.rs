@@ -6,7 +6,7 @@
 //! `requirements` reads their required providers, and `unresolved` lists
 //! what is missing from these. `locking_state` tracks one root module during `install` or `lock`.
 //! `lock_hashes` decides which hashes to lock, and `lock_file` reads and writes the file.
-//! `concurrent` keeps the changes of other processes.
+//! `concurrent` keeps the changes of other processes. `lost_platforms` warns if an entry shrinks.
 //! `lock_location` says where the lock files of units are, for which `ignored` asks git.
 //! `units` has the warnings and errors for Terragrunt units that cannot be read.
 
@@ -17,6 +17,7 @@ mod lock_file;
 mod lock_hashes;
 mod lock_location;
 mod locking_state;
+mod lost_platforms;
 mod outcome;
 mod readable;
 mod requirements;

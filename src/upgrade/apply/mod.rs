@@ -124,7 +124,7 @@ async fn upgrade_roots(
     let downgrade = Box::pin(downgrade_hint(&planner, downloader, request)).await;
 
     planner.warn_about_excluded_roots(&files);
-    report_locks(&locks, request.options.write_mode, downloader.reporter);
+    report_locks(&locks, request.options.write_mode, downloader);
 
     let plans = &planner.roots;
     let moved: Vec<_> = (locks.iter())

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use provender_foundation::diagnostic::{Diagnostic, Hint, Suggestion, hint, warning};
 use provender_packages::provider::ProviderDownloader;
-use provender_packages::report::{Reporter, WriteMode};
+use provender_packages::report::WriteMode;
 use provender_project::{
     DependencyAddr, LockPlan, ResolvedCall, ResolvedRoot, RunSummary, VersionChange,
     VersionChanges, report_moves, report_written_locks,
@@ -14,14 +14,19 @@ use crate::apply::locks::NewLocks;
 use crate::candidates::{DeniedRun, UpgradePlan, UpgradePlanner, UpgradeRequest, release_changes};
 
 /// Prints what has happened to the lock files, or in a dry run which of them would move.
-pub(super) fn report_locks(locks: &NewLocks<'_>, write_mode: WriteMode, reporter: &dyn Reporter) {
+pub(super) fn report_locks(
+    locks: &NewLocks<'_>,
+    write_mode: WriteMode,
+    downloader: &ProviderDownloader<'_>,
+) {
+    let ProviderDownloader { cache, reporter, .. } = *downloader;
     let states = locks.values().map(|lock| &lock.state);
     if write_mode == WriteMode::DryRun {
         report_moves(states);
         return;
     }
 
-    report_written_locks(&states.collect::<Vec<_>>());
+    report_written_locks(&states.collect::<Vec<_>>(), cache);
     if locks.values().any(|lock| keeps_installed_module(&lock.state.resolved)) {
         reporter.note(
             "note: without a module lock, nothing records the new version of a module whose constraint allows the installed one; run `provender lock`, then this command again",

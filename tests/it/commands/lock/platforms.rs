@@ -1,7 +1,7 @@
 //! An upgrade keeps the platforms of the lock file, and downloads few old packages to learn them.
 
 use provender_test_support::fixtures::basic::Fixture;
-use provender_test_support::fixtures::names::{LINUX, MACOS};
+use provender_test_support::fixtures::names::{LINUX, MACOS, NET};
 use provender_test_support::registry::paths;
 use provender_test_support::{Dialect, Fault, Outcome, ProviderSpec, TestRegistry};
 
@@ -81,5 +81,27 @@ fn withdrawn_old_package_loses_its_platform_with_a_warning() {
     let outcome = upgrade(&fixture);
 
     assert_eq!(new_platforms(&fixture, "a"), [LINUX, WINDOWS]);
-    assert!(outcome.stderr.contains("entries lack platforms that the old ones had"), "{outcome}");
+    let expected = format!(
+        "old ones had: `{NET}` 1.1.0 has `{LINUX}`, `{WINDOWS}` instead of 3 platforms (in `a`)"
+    );
+    assert!(outcome.stderr.contains(&expected), "{outcome}");
+}
+
+#[test]
+fn lost_platform_is_named_if_the_cache_knows_its_old_package() {
+    for command in ["lock", "install", "upgrade"] {
+        let fixture = fixture(Dialect::Terraform);
+        fixture.root([("acme/net", "1.0.0")]);
+        fixture.run(["lock", "--platform", &[LINUX, BSD].join(",")]).expect_code(0);
+        fixture.root([("acme/net", "~> 1.0")]);
+        fixture.cx.write("provender.hcl", format!("platforms = [\"{LINUX}\"]"));
+        fixture.registry.clear_requests();
+
+        let upgrade = (command != "upgrade").then_some("--upgrade");
+        let arguments = [command, "--platform", LINUX].into_iter().chain(upgrade);
+        let outcome = fixture.cx.run(arguments).expect_code(0);
+
+        assert!(outcome.stderr.contains(&format!("`{NET}` 1.1.0 lacks `{BSD}`\n")), "{outcome}");
+        assert_eq!(old_downloads(&fixture), [0; 4]);
+    }
 }
