@@ -36,7 +36,10 @@ pub struct OutdatedReport {
     #[serde(rename = "outdated")]
     pub rows: Vec<UpgradeCandidates>,
     /// How many module calls have a source that cannot be computed, and so have no row.
-    pub unknown_sources: usize,
+    unknown_sources: usize,
+    /// The names of these calls, each with its root module if there are several.
+    #[serde(skip)]
+    pub unknown_calls: Vec<(String, Option<String>)>,
     /// Whether the text output includes dependencies that are up to date or not checked.
     #[serde(skip)]
     pub shows_all: bool,
@@ -90,9 +93,16 @@ impl OutdatedReport {
             failures.extend(check_error(&rows, options));
         }
 
+        let mut unknown_calls = Vec::new();
+        for plan in plans {
+            let calls = plan.before.unknown_sources.iter();
+            unknown_calls.extend(calls.map(|call| (call.clone(), plan.root.name.clone())));
+        }
+
         Self {
             rows,
-            unknown_sources: plans.iter().map(|plan| plan.before.unknown_sources).sum(),
+            unknown_sources: unknown_calls.len(),
+            unknown_calls,
             shows_all: options.shows_all || !options.addresses.is_empty(),
             failures,
         }

@@ -113,7 +113,8 @@ pub(super) fn omitted_roots_note(count: usize) -> &'static str {
     if is_shortened(count) { " (`-v` lists them)" } else { "" }
 }
 
-fn is_shortened(count: usize) -> bool {
+/// Whether a list of `count` root modules is replaced by its length.
+pub(super) fn is_shortened(count: usize) -> bool {
     count > MAX_LIST_ITEMS && !is_verbose()
 }
 

@@ -33,7 +33,7 @@ pub struct UnresolvedConfig {
 /// A call that may lead to any module.
 #[derive(Debug)]
 pub struct UnknownSource {
-    pub(crate) key: String,
+    pub key: String,
     pub(crate) error: Diagnostic,
     /// `true` if the source has unsupported syntax; `false` if it lacks a value that the user can
     /// supply.

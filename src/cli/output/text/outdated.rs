@@ -1,6 +1,6 @@
 //! The table of `outdated`: one row for each provider or module, and further rows if root modules
 //! use different versions. Sentences below the table name the releases that are held back, and
-//! count the unchecked module calls.
+//! the unchecked module calls.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +9,7 @@ use provender_packages::report::pluralize;
 use provender_project::DependencyRelease;
 use provender_upgrade::{HeldBackRelease, OutdatedReport, UpgradeBlocker, UpgradeCandidates};
 
-use crate::output::abbreviation::{format_long_list, is_verbose};
+use crate::output::abbreviation::{format_long_list, is_shortened, is_verbose};
 use crate::output::markdown::candidates_table;
 use crate::output::table::{Detail, Table};
 use crate::output::text::mirror::or_dash;
@@ -112,7 +112,7 @@ fn sentences(report: &OutdatedReport) -> Vec<String> {
         sentences.push(remedy.map(|remedy| format!("{sentence}; {remedy}")).unwrap_or(sentence));
     }
     sentences.extend(summary_lines(&report.rows));
-    sentences.extend(unchecked_lines(&report.rows, report.unknown_sources));
+    sentences.extend(unchecked_lines(&report.rows, &report.unknown_calls));
     sentences
 }
 
@@ -272,19 +272,45 @@ fn summary_lines(rows: &[UpgradeCandidates]) -> Vec<String> {
     lines
 }
 
-/// Counts the module calls that are not compared with anything, by reason.
+/// Names the module calls that are not compared with anything, by reason. Each of `unknown_calls` comes
+/// with its root module.
 pub(super) fn unchecked_lines<'r>(
     rows: impl IntoIterator<Item = &'r UpgradeCandidates>,
-    unknown_sources: usize,
+    unknown_calls: &[(String, Option<String>)],
 ) -> Vec<String> {
-    let mut counts = BTreeMap::from([("the source cannot be computed", unknown_sources)]);
-    for reason in rows.into_iter().filter_map(|row| row.unchecked) {
-        *counts.entry(reason).or_default() += 1;
+    let mut by_reason = BTreeMap::<&str, Vec<_>>::new();
+    for call in unknown_calls {
+        by_reason.entry("the source cannot be computed").or_default().push(call.clone());
+    }
+    for row in rows {
+        if let Some((reason, key)) = row.unchecked.zip(row.id.key()) {
+            by_reason.entry(reason).or_default().push((key.to_string(), row.root.clone()));
+        }
     }
 
-    counts
-        .into_iter()
-        .filter(|(_, count)| *count > 0)
-        .map(|(reason, count)| format!("{} not checked: {reason}", pluralize(count, "module call")))
-        .collect()
+    let lines = by_reason.into_iter().map(|(reason, calls)| {
+        let count = pluralize(calls.len(), "module call");
+        format!("{count} not checked: {reason} ({})", format_long_list(&call_names(&calls)))
+    });
+    lines.collect()
+}
+
+/// The names of `calls` with their root modules. A name that many root modules share appears once.
+fn call_names(calls: &[(String, Option<String>)]) -> Vec<String> {
+    let mut roots_by_name = BTreeMap::<&String, Vec<&String>>::new();
+    for (name, root) in calls {
+        roots_by_name.entry(name).or_default().extend(root);
+    }
+
+    let mut names = Vec::new();
+    for (name, roots) in roots_by_name {
+        if roots.is_empty() {
+            names.push(format!("`{name}`"));
+        } else if is_shortened(roots.len()) {
+            names.push(format!("`{name}` in {}", pluralize(roots.len(), "root module")));
+        } else {
+            names.extend(roots.iter().map(|root| format!("`{name}` in `{root}`")));
+        }
+    }
+    names
 }

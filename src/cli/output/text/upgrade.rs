@@ -94,8 +94,9 @@ fn left_out_list(report: &UpgradeReport) -> Vec<String> {
     let no_roots = BTreeSet::new();
     let mut lines: Vec<_> =
         report.kept.iter().map(|(text, roots)| list_item(text, roots)).collect();
-    lines
-        .extend(unchecked_lines(own_rows(report), 0).iter().map(|line| list_item(line, &no_roots)));
+    lines.extend(
+        unchecked_lines(own_rows(report), &[]).iter().map(|line| list_item(line, &no_roots)),
+    );
     lines.extend(error_blocks(&report.roots.errors()));
     lines
 }
@@ -121,7 +122,7 @@ fn print_blockers(report: &UpgradeReport, printer: &Printer) {
         notice!("{sentence}{remedy}");
     }
 
-    for line in unchecked_lines(own_rows(report), 0) {
+    for line in unchecked_lines(own_rows(report), &[]) {
         printer.note(&format!("note: {line}"));
     }
 

@@ -38,8 +38,8 @@ pub(crate) struct ResolvedDependencies {
     pub(crate) tool_constraints: Vec<Constraint>,
     /// The keys of the calls that were not read, with the error if a package has failed.
     pub(crate) unresolved: BTreeMap<String, Option<Diagnostic>>,
-    /// How many unread calls have a source that cannot be computed.
-    pub(crate) unknown_sources: usize,
+    /// The unread calls whose source cannot be computed, by their keys or else their locations.
+    pub(crate) unknown_sources: Vec<String>,
     pub(crate) errors: Vec<Diagnostic>,
 }
 
@@ -95,9 +95,10 @@ impl DependencyReader<'_> {
         let mut resolution = ResolvedDependencies {
             tool_constraints: tool_constraints(&required.graph),
             unresolved: unresolved.calls.iter().map(|key| (key.clone(), None)).collect(),
-            unknown_sources: unresolved.unknown_sources.len()
-                + downloads.count()
-                + usize::from(is_unread),
+            unknown_sources: (unresolved.unknown_sources.iter().map(|call| call.key.clone()))
+                .chain(downloads.map(|part| part.location.to_string()))
+                .chain(is_unread.then(|| CallKey::unit_source().to_string()))
+                .collect(),
             errors: self.resolved.errors().cloned().collect(),
             ..ResolvedDependencies::default()
         };

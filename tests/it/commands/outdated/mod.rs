@@ -163,3 +163,18 @@ fn check_names_the_package_whose_constraints_allow_a_new_major_version() {
     fixture.root([("acme/net", ">= 1.0, < 2.0")]);
     fixture.run(["outdated", "--check"]).expect_code(0);
 }
+
+#[test]
+fn calls_without_a_known_source_are_named_with_their_root_modules() {
+    let fixture = Fixture::standard();
+    for (dir, name) in [("a", "app"), ("b", "app"), ("c", "app"), ("d", "app"), ("e", "db")] {
+        fixture.root_in(dir, [("acme/net", "")]);
+        let call = format!("variable \"v\" {{}}\nmodule \"{name}\" {{\n  source = var.v\n}}\n");
+        fixture.cx.write(&format!("{dir}/call.tf"), call);
+    }
+
+    let outcome = fixture.run(["outdated", "--recursive", "--tool", "tofu"]);
+
+    let expected = "5 module calls not checked: the source cannot be computed (app in 4 root modules, db in e)";
+    assert!(outcome.stdout.contains(expected), "{outcome}");
+}

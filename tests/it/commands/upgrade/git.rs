@@ -37,6 +37,8 @@ fn commit_pin_moves_only_if_its_comment_names_its_tag() {
         assert_eq!(fixture.cx.read("a/main.tf"), expected);
         let outcome = fixture.run(["outdated", "-C", "a"]).expect_code(0);
         assert_eq!(outcome.stdout.matches("1 module call not checked").count(), 2, "{outcome}");
+        assert!(outcome.stdout.contains(" (bare)\n"), "{outcome}");
+        assert!(outcome.stdout.contains(" (wrong)\n"), "{outcome}");
         assert!(outcome.stderr.contains("main.tf:8` names no tag"), "{outcome}");
     }
 }
