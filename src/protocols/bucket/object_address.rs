@@ -11,7 +11,7 @@
 use object_store::path::Path as Key;
 use url::Url;
 
-use provender_foundation::address::{Getter, query_pairs};
+use provender_foundation::address::{Getter, RemoteModule, query_pairs};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::secret::Secret;
 use provender_settings::environment;
@@ -56,11 +56,11 @@ pub enum InlineCredentials {
 }
 
 impl ObjectAddress {
-    /// Parses the URL after `s3::` or `gcs::`; `getter` is `s3` or `gcs`.
+    /// Parses the `url` after `s3::` or `gcs::` in `source`.
     ///
     /// Fails if the URL is too long, lacks a bucket or path, or has an invalid region or
     /// generation.
-    pub fn parse(getter: &Getter, url: &Url) -> Result<Self, Diagnostic> {
+    pub fn parse(source: &RemoteModule, url: &Url) -> Result<Self, Diagnostic> {
         // The library cannot make a request from a longer address.
         if url.as_str().len() > MAX_URL_LEN {
             return Err(
@@ -68,10 +68,14 @@ impl ObjectAddress {
             );
         }
 
-        if *getter == Getter::Gcs { Self::parse_gcs(url) } else { Self::parse_s3(url) }
+        if source.getter() == Getter::Gcs {
+            Self::parse_gcs(url)
+        } else {
+            Self::parse_s3(source, url)
+        }
     }
 
-    fn parse_s3(url: &Url) -> Result<Self, Diagnostic> {
+    fn parse_s3(source: &RemoteModule, url: &Url) -> Result<Self, Diagnostic> {
         let pairs = query_pairs(url.query().unwrap_or_default()).unwrap_or_default();
         let value = |key: &str| {
             let pair = pairs.iter().find(|(name, _)| name == key);
@@ -82,7 +86,7 @@ impl ObjectAddress {
         let path = url.path().strip_prefix('/').unwrap_or_default();
         let host = url.host_str().unwrap_or_default();
         let (region, endpoint, location) =
-            if let Some(AwsHost { region, endpoint, bucket }) = parse_aws_host(host)? {
+            if let Some(AwsHost { region, endpoint, bucket }) = parse_aws_host(source, host)? {
                 let parts = bucket.map(|bucket| (bucket, path)).or_else(|| path.split_once('/'));
                 (Some(region), endpoint, bucket_location(BucketKind::S3, parts, AWS_FORM_HINT)?)
             } else {
@@ -206,8 +210,11 @@ fn is_aws_host(host: &str) -> bool {
     AWS_DOMAINS.iter().any(|domain| host.ends_with(domain))
 }
 
-/// Splits an AWS hostname; `None` for a host outside of AWS.
-fn parse_aws_host(host: &str) -> Result<Option<AwsHost<'_>>, Diagnostic> {
+/// Splits the `host` of `source`; `None` for a host outside of AWS.
+fn parse_aws_host<'h>(
+    source: &RemoteModule,
+    host: &'h str,
+) -> Result<Option<AwsHost<'h>>, Diagnostic> {
     let suffix_match =
         AWS_DOMAINS.into_iter().find_map(|domain| Some((host.strip_suffix(domain)?, domain)));
     let Some((labels, domain)) = suffix_match else {
@@ -221,6 +228,8 @@ fn parse_aws_host(host: &str) -> Result<Option<AwsHost<'_>>, Diagnostic> {
     let (bucket, region) = match labels.split('.').collect::<Vec<_>>()[..] {
         ["s3"] => (None, DEFAULT_REGION.to_owned()),
         [label] => (None, region(label)),
+        ["s3", region] if source.has_terragrunt_hosts => (None, region.to_owned()),
+        [bucket, "s3"] if source.has_terragrunt_hosts => (Some(bucket), DEFAULT_REGION.to_owned()),
         // These hostnames fail in Terraform and OpenTofu too, which read them as a bucket named
         // `s3` or as an empty region.
         ["s3", _] | [_, "s3"] => return Err(bad_url(AWS_FORM_HINT)),
@@ -274,11 +283,34 @@ fn bad_url(hint: &str) -> Diagnostic {
 
 #[cfg(test)]
 mod tests {
+    use provender_foundation::address::Tool;
+
     use super::*;
 
     fn parse(source: &str) -> Result<ObjectAddress, Diagnostic> {
+        parse_for(source, false)
+    }
+
+    fn parse_for(source: &str, is_unit: bool) -> Result<ObjectAddress, Diagnostic> {
+        // The URL is passed apart, so only the getter counts.
         let (getter, url) = source.split_once("::").unwrap();
-        ObjectAddress::parse(&Getter::from_name(getter), &url.parse().unwrap())
+        let mut module =
+            RemoteModule::parse(&format!("{getter}::https://h/b"), Tool::Tofu).unwrap();
+        module.has_terragrunt_hosts = is_unit;
+        ObjectAddress::parse(&module, &url.parse().unwrap())
+    }
+
+    #[test]
+    fn only_a_unit_may_use_the_hosts_that_terragrunt_adds() {
+        for (source, region) in [
+            ("s3::https://s3.eu-west-1.amazonaws.com/mods/a/vpc.zip", "eu-west-1"),
+            ("s3::https://mods.s3.amazonaws.com/a/vpc.zip", "us-east-1"),
+        ] {
+            let address = parse_for(source, true).unwrap();
+            assert_eq!(address.location.to_string(), "s3://mods/a/vpc.zip");
+            assert_eq!(address.region.as_deref(), Some(region));
+            assert!(parse(source).is_err(), "{source}");
+        }
     }
 
     /// The expected values, except for the last row, were observed in requests of `tofu` 1.12.6.

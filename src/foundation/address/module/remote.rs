@@ -24,6 +24,8 @@ pub struct RemoteModule {
     /// Whether this is the source of a Terragrunt unit that is written as `git@HOST:PATH`. Terragrunt
     /// gives git that spelling, whereas the tools give it the normal form.
     pub keeps_short_form: bool,
+    /// Whether this is an S3 source that Terragrunt downloads. It knows more hosts than the tools.
+    pub has_terragrunt_hosts: bool,
 }
 
 /// Why a server may not refer to a location.
@@ -71,7 +73,7 @@ impl RemoteModule {
             return Err(ModuleSourceError::SubdirOutside(text.to_owned()));
         }
 
-        Ok(Self { package, subdir, keeps_short_form: false })
+        Ok(Self { package, subdir, keeps_short_form: false, has_terragrunt_hosts: false })
     }
 
     /// The package address: `[GETTER::]URL`, without the subdirectory. Two sources for which this

@@ -63,7 +63,7 @@ impl BucketModuleDownloader {
     ) -> Result<Self, ModuleDownloadError> {
         let source = &module.module;
         let url = Url::parse(source.url()).map_err(|_| source_errors::bad_url())?;
-        let address = ObjectAddress::parse(&source.getter(), &url)?;
+        let address = ObjectAddress::parse(source, &url)?;
 
         // All customers' buckets share the hosts of Amazon and Google, so allowing such a host
         // allows no bucket.

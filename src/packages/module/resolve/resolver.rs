@@ -11,7 +11,7 @@ use url::Url;
 
 use provender_configuration::UnresolvedCall;
 use provender_foundation::address::{
-    Hostname, ModuleAddr, ModuleSource, RegistryModule, SourceAuthor, Tool,
+    Getter, Hostname, ModuleAddr, ModuleSource, RegistryModule, SourceAuthor, Tool,
 };
 use provender_foundation::archive::ModuleLimits;
 use provender_foundation::diagnostic::Diagnostic;
@@ -216,7 +216,10 @@ impl ModuleResolver {
                 }
 
                 let specified_by = SpecifiedBy::from(call.origin);
-                let module = SpecifiedModule { module: module.with_subdir(""), specified_by };
+                let mut module = module.with_subdir("");
+                module.has_terragrunt_hosts =
+                    call.key.is_unit_source() && module.getter() == Getter::S3;
+                let module = SpecifiedModule { module, specified_by };
                 Ok((release.for_package(ModulePackage::Remote(module)), subdir))
             }
             ModuleSource::Local(path) => Err(ModuleDownloadError::no_local(path.as_ref()).into()),

@@ -14,6 +14,7 @@ use provender_test_support::fixtures::module_mirror::{
 };
 use provender_test_support::fixtures::names::HOST;
 use provender_test_support::fixtures::remote_module::locked_value;
+use provender_test_support::fixtures::terragrunt::unit_with_source;
 use provender_test_support::module::call;
 use provender_test_support::proxy::start_proxy;
 use provender_test_support::{Fault, Reply, Request, TestServer, When, exit_code, terraform, tree};
@@ -40,6 +41,21 @@ fn archives_and_directories_are_installed_from_a_bucket() {
     assert_eq!(installed(&fixture, "b"), directory);
     assert_eq!(installed(&fixture, "c"), archive);
     assert_eq!(installed(&fixture, "d"), directory);
+}
+
+#[test]
+fn only_a_unit_may_use_the_hosts_that_terragrunt_adds() {
+    for place in ["s3.eu-west-1.amazonaws.com/mirrors", "mirrors.s3.amazonaws.com"] {
+        let (fixture, _bucket) = with_filled_bucket();
+        let source = format!("s3::https://{place}/vpc.zip");
+        fixture.cx.write("unit/terragrunt.hcl", unit_with_source(&source));
+
+        for line in ["lock -C unit", "check -C unit", "mirror --root unit --to mirror"] {
+            fixture.cx.run(line.split(' ')).expect_code(0);
+        }
+        install_sources(&fixture, &[&source], &[])
+            .expect_failure(exit_code::LOCAL, "does not name a bucket");
+    }
 }
 
 #[test]
