@@ -13,7 +13,7 @@ use tempfile::{NamedTempFile, TempDir, TempPath};
 use tokio::sync::oneshot;
 
 use provender_foundation::address::Tool;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, notice, warning};
 use provender_foundation::fs;
 use provender_foundation::process::{current_program, replace_with, run_and_exit, user_command};
 use provender_packages::context::{RunContext, resolve_mirror};
@@ -323,6 +323,9 @@ fn absolute_variables(context: &RunContext<'_>) -> Vec<(&'static str, OsString)>
     paths.chain(value(name).map(|mirror| (name, resolve_mirror(base, mirror).into()))).collect()
 }
 
+const BYPASS_EFFECT: &str =
+    "the cache, the mirror, the module lock and the release policy did not apply";
+
 const VERSION_MANAGER_ADVICE: &str =
     "start a version manager first, as in `mise exec -- provender exec -- COMMAND`";
 
@@ -345,10 +348,13 @@ impl BypassCheck {
     ) -> Option<u8> {
         self.marker.close().ok()?;
         let is_own_binary = own_binary(&self.program, environment).is_some();
-        if terragrunt
-            .is_none_or(|run| run.runs_units() && !run.may_skip_tool(is_own_binary, environment))
-        {
-            warn_about_unused_shims(status, self.advice.as_deref());
+        match terragrunt {
+            Some(run) if !run.runs_units() => {}
+            // A filter may select no unit, so this asks for nothing.
+            Some(run) if run.may_skip_tool(is_own_binary, environment) => notice!(
+                "Terragrunt did not run `terraform` or `tofu` through a shim; if a script has run one by its path, {BYPASS_EFFECT}"
+            ),
+            Some(_) | None => warn_about_unused_shims(status, self.advice.as_deref()),
         }
 
         // The units of a stack may exist only now.
@@ -372,9 +378,8 @@ fn tool_path_advice(args: &[OsString], dir: &Path, environment: &Environment) ->
 /// Warns that the command has ended without calling a shim. `advice` is that of
 /// [`tool_path_advice`].
 fn warn_about_unused_shims(status: ExitStatus, advice: Option<&str>) {
-    let effect = "the cache, the mirror, the module lock and the release policy did not apply";
     let bypass =
-        format!("the command did not run `terraform` or `tofu` through a shim, so {effect}");
+        format!("the command did not run `terraform` or `tofu` through a shim, so {BYPASS_EFFECT}");
 
     let usual_advice = format!(
         "{VERSION_MANAGER_ADVICE}, or replace the tool's path with one from `provender exec --shims DIR`"
@@ -385,7 +390,7 @@ fn warn_about_unused_shims(status: ExitStatus, advice: Option<&str>) {
         None if status.success() => warning!("{bypass}").hint(usual_advice).warn(),
         // The command may not have got as far as the tool, and its own error says why.
         None => tracing::warn!(
-            "the command failed without running `terraform` or `tofu` through a shim, so {effect}"
+            "the command failed without running `terraform` or `tofu` through a shim, so {BYPASS_EFFECT}"
         ),
     }
 }
