@@ -122,7 +122,7 @@ pub(crate) fn run_arguments(
         secret_options,
         platforms: own.platforms.clone(),
         project_platforms: project_platforms.map(ToString::to_string).collect(),
-        is_mirrored_by_roots: own.is_mirrored_by_roots && context.policy().rules.direct.is_empty(),
+        is_mirrored_by_roots: own.is_mirrored_by_roots && context.policy().direct().is_empty(),
         selection: selection_options(own, options, context),
         test_dir: options.test_dir.map(str::to_owned).or_else(|| test_dir_arg(context.environment)),
         diff_command: find_repository_root(&context.dir, None).is_some().then_some(diff),

@@ -22,7 +22,7 @@ use provender_foundation::fs::{self, ConfinedPath, DiskError, Durability};
 use provender_foundation::hcl::MAX_CONFIG_BYTES;
 use provender_foundation::task::run_blocking;
 use provender_packages::context::{Clients, FetchRules, RunContext};
-use provender_packages::gate::{Purpose, admit_provider};
+use provender_packages::gate::{KeepGate, Purpose, admit_provider};
 use provender_packages::module::{ModuleRecord, ModulesDir, ModulesManifest, is_locked_package};
 use provender_packages::provider::ProvidersDir;
 use provender_project::{read_locks, root_requirements};
@@ -231,16 +231,16 @@ impl PostRunAudit<'_> {
         let context = context.for_tool_in(&root.dir, root.tool);
         let clients = context.clients(FetchRules::INSTALL)?;
 
-        let rules = &clients.modules.policy.rules;
+        let purpose = if self.checkpoint.asks_mirror { Purpose::Keep } else { Purpose::Audit };
+        let gate = KeepGate::for_purpose(&context, purpose);
         match &self.unreadable {
-            Some(error) if rules.can_deny() => return Err(error.clone()),
+            Some(error) if KeepGate::new(&context).can_deny().await => return Err(error.clone()),
             Some(error) => tracing::warn!("{}", with_causes(error)),
             None => {}
         }
 
-        let mirror = self.checkpoint.asks_mirror.then_some(&clients);
         let mut violations =
-            find_denied(root, module_lock.as_ref(), &clients.modules, mirror, &self.kept).await;
+            find_denied(root, module_lock.as_ref(), &clients.modules, &gate, &self.kept).await;
         for (addr, lock) in &self.added.providers {
             if let Err(cause) = self.check_provider(addr, lock, &clients).await {
                 let error = cause

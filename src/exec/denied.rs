@@ -11,14 +11,14 @@ use provender_configuration::{
     public_bucket_address,
 };
 use provender_foundation::address::{
-    CallKey, Getter, ModuleSource, ProviderAddr, Release, RemoteModule, SourceAuthor,
+    CallKey, Getter, GitRelease, ModuleSource, ProviderAddr, Release, RemoteModule, SourceAuthor,
 };
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::hash::CommitId;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::{ModuleVersion, Version};
-use provender_packages::context::{Clients, FetchRules, RunContext};
-use provender_packages::gate::{Purpose, admit_provider};
+use provender_packages::context::{FetchRules, RunContext};
+use provender_packages::gate::{KeepGate, Purpose};
 use provender_packages::module::{
     ModuleRecord, ModuleResolver, ModulesDir, UncatalogedModules, find_binding_entry, read_package,
 };
@@ -28,7 +28,7 @@ use provender_project::{
     uncomputed_source_hint,
 };
 use provender_protocols::git::{GitSource, checked_out_commit};
-use provender_settings::{Environment, PartlyKnownSource, ReleaseRules};
+use provender_settings::PartlyKnownSource;
 
 use crate::installed::{DependencySnapshot, recorded_source};
 use crate::served::{Question, Route, ServedMirror};
@@ -57,9 +57,9 @@ pub(super) async fn denial_errors(
     lock: Option<&ModuleLock>,
     mode: ShimCheck,
 ) -> Result<Vec<Diagnostic>, Diagnostic> {
-    let rules = &context.policy().rules;
-    let mirror = mirror_clients(context);
-    if !rules.can_deny() && mirror.is_none() {
+    let policy = &context.policy();
+    let gate = KeepGate::new(context);
+    if !context.may_deny() && gate.mirror_resolver().is_none() {
         return Ok(Vec::new());
     }
 
@@ -76,58 +76,23 @@ pub(super) async fn denial_errors(
     }
 
     let records = selections.modules.values();
-    let mut sources = records.filter_map(|record| recorded_source(record, root.tool, rules));
-    let resolver = match &mirror {
-        Some(clients) => &clients.modules,
-        None => &resolver_for(context, sources.any(|source| needs_tags(rules, &source)))?,
+    let mut sources = records.filter_map(|record| recorded_source(record, root.tool, policy));
+    let resolver = match gate.mirror_resolver() {
+        Some(resolver) => resolver,
+        None => &resolver_for(context, sources.any(|source| policy.needs_repository(&source)))?,
     };
     if mode == ShimCheck::SavedPlan {
         // The plan was judged when it was made.
         resolver.refs.tolerate_unknown_tags();
     }
-    let denied = find_denied(root, lock, resolver, mirror.as_ref(), &selections).await;
+    let denied = find_denied(root, lock, resolver, &gate, &selections).await;
 
     let add_hint = |Violation { error, .. }| {
         let is_denial = error.kind() == ErrorKind::Denied;
         error.with_hints(is_denial.then_some("if nothing needs it any more, run `init`"))
     };
-    let unreadable = if rules.can_deny() { unreadable } else { None };
+    let unreadable = if unreadable.is_some() && gate.can_deny().await { unreadable } else { None };
     Ok(denied.into_iter().map(add_hint).chain(unreadable).collect())
-}
-
-/// The clients through which the gate asks the mirror; `None` if neither the settings nor the CLI
-/// configuration can name one. A mirror that is not there counts as down. Blocks the thread.
-pub(super) fn mirror_clients(context: &RunContext<'_>) -> Option<Clients> {
-    if !context.installs_from_mirror() && context.cli_config().provider_installations.is_empty() {
-        return None;
-    }
-
-    let warn = |error: &Diagnostic| {
-        tracing::warn!("cannot ask the mirror which versions it denies: {}", with_causes(error));
-    };
-    let mut clients = context.clients(FetchRules::INSTALL).inspect_err(warn).ok()?;
-    clients.modules.uncataloged = UncatalogedModules::FetchFromOrigin;
-    Some(clients)
-}
-
-/// Fails if `rules` or the `mirror` deny a version of a provider.
-async fn check_provider(
-    rules: &ReleaseRules,
-    mirror: Option<&Clients>,
-    addr: &ProviderAddr,
-    version: &Version,
-) -> Result<(), Diagnostic> {
-    rules.check_provider(addr, version)?;
-    if let Some(clients) = mirror {
-        admit_provider(&clients.source, addr, version, Purpose::Keep).await??;
-    }
-    Ok(())
-}
-
-/// Whether a rule may depend on the refs of the repository of `source`.
-fn needs_tags(rules: &ReleaseRules, source: &ModuleSource) -> bool {
-    let Some(Release::Git(git)) = Release::from_call(source, None) else { return false };
-    rules.depends_on_tags(&Release::Git(git.with_tags(None)))
 }
 
 /// A job that only applies may lack the settings for the sources, so they are read only if needed.
@@ -157,34 +122,30 @@ pub(super) enum LockedProviders {
 /// provider, and none at all if that file is invalid. Blocks the thread.
 pub(super) async fn provider_denials(
     root: &RootModule,
-    rules: &ReleaseRules,
-    mirror: Option<&Clients>,
+    gate: &KeepGate,
     selection: LockedProviders,
 ) -> Vec<Diagnostic> {
     let mut errors = Vec::new();
     for (addr, lock) in read_locks_leniently(root).unwrap_or_default().providers {
         let is_missing = || !installed_versions(root, &addr).contains(&lock.version);
         if selection == LockedProviders::All || is_missing() {
-            errors.extend(check_provider(rules, mirror, &addr, &lock.version).await.err());
+            errors.extend(gate.check_provider(&addr, &lock.version).await.err());
         }
     }
     errors
 }
 
-/// The denied packages among `selections` that are installed and would run. Without `mirror`, only
-/// the project's rules apply. Blocks the thread.
+/// The denied packages among `selections` that are installed and would run. Blocks the thread.
 pub(super) async fn find_denied(
     root: &RootModule,
     lock: Option<&ModuleLock>,
     resolver: &ModuleResolver,
-    mirror: Option<&Clients>,
+    gate: &KeepGate,
     selections: &DependencySnapshot,
 ) -> Vec<Violation> {
-    let rules = &resolver.policy.rules;
-
     let mut violations = Vec::new();
     for (addr, lock) in &selections.providers {
-        if let Err(error) = check_provider(rules, mirror, addr, &lock.version).await
+        if let Err(error) = gate.check_provider(addr, &lock.version).await
             && installed_versions(root, addr).contains(&lock.version)
         {
             let package = InstalledPackage::Provider(addr.clone(), lock.version.clone());
@@ -192,7 +153,7 @@ pub(super) async fn find_denied(
         }
     }
 
-    let purpose = if mirror.is_some() { Purpose::Keep } else { Purpose::Audit };
+    let purpose = gate.purpose();
     let required = LazyCell::new(|| installed_requirements(root, WarningMode::Hide));
     for (key, record) in &selections.modules {
         let module = RecordedModule { root, lock, key, record };
@@ -227,9 +188,10 @@ impl RecordedModule<'_> {
         graph: impl FnOnce() -> Option<&'g DependencyGraph>,
     ) -> Result<(), Diagnostic> {
         let Self { root, lock, key, record } = *self;
-        let rules = &resolver.policy.rules;
-        let Some(source) = recorded_source(record, root.tool, rules) else {
-            return rules.check_uncertain(PartlyKnownSource::Unknown).map_err(|error| {
+        let policy = &resolver.policy;
+        let Some(source) = recorded_source(record, root.tool, policy) else {
+            let checked = resolver.check_uncertain(PartlyKnownSource::Unknown, purpose).await;
+            return checked.map_err(|error| {
                 error.context("its source is not understood").hint("write the source as a URL")
             });
         };
@@ -242,7 +204,7 @@ impl RecordedModule<'_> {
         let mut is_downloaded = key.contains('.');
         let release = Release::from_call(&call.source, None);
         let is_alias = matches!(release, Some(Release::Git(git)) if git.tags.is_none());
-        if needs_tags(rules, &call.source) || (is_alias && purpose == Purpose::Keep) {
+        if policy.needs_repository(&call.source) || (is_alias && purpose == Purpose::Keep) {
             if let Some(written) = graph().and_then(|graph| graph.modules.get(key)?.call.as_ref()) {
                 is_downloaded = DependencyGraph::is_downloaded(&written.location);
                 call.location = written.location.clone();
@@ -278,7 +240,6 @@ pub(super) async fn admit_unit_source(
     downloaded: Option<&DownloadedSource>,
     mode: Option<ShimCheck>,
 ) -> Result<(), Diagnostic> {
-    let rules = &context.policy().rules;
     let (source, version) = match unit.source() {
         Some(UnitSource::None | UnitSource::Local { .. }) => return Ok(()),
         Some(UnitSource::Package { source, version, .. }) => {
@@ -288,23 +249,89 @@ pub(super) async fn admit_unit_source(
             if let Some(call) = Box::pin(stored_call(context, unit)).await {
                 return admit_source(context, &call).await;
             }
-            return rules.check_uncertain(PartlyKnownSource::Unknown).map_err(|error| {
-                let unknown = unit.config.as_ref().map_or(&[][..], |config| &config.unknown);
-                error
-                    .context("cannot compute the unit's source")
-                    .hint(uncomputed_source_hint(unknown))
-            });
+            return Box::pin(admit_uncomputed_source(context, unit)).await;
         }
     };
 
     admit_package(context, (source, version), call, locked, downloaded, mode).await
 }
 
+/// Fails if the project or the mirror may deny the source of `unit`, which cannot be computed.
+async fn admit_uncomputed_source(
+    context: &RunContext<'_>,
+    unit: &LoadedUnit,
+) -> Result<(), Diagnostic> {
+    if !context.may_deny() {
+        return Ok(());
+    }
+
+    let possible = unit.config.as_ref().map_or(&[][..], |config| &config.possible_sources);
+    let checked = with_shared_outage(context, check_possible_sources(context, possible)).await;
+    checked.map_err(|error| {
+        if error.kind() != ErrorKind::Denied {
+            return error;
+        }
+
+        let unknown = unit.config.as_ref().map_or(&[][..], |config| &config.unknown);
+        let hint = "or write out the address before the `?`, so that only the rules for that address apply";
+        error
+            .context("cannot compute the unit's source")
+            .hint(uncomputed_source_hint(unknown))
+            .with_hints(possible.is_empty().then_some(hint))
+    })
+}
+
+/// Fails if any ref or version of the `possible` sources may be denied. Without any, the source may be
+/// any module.
+async fn check_possible_sources(
+    context: &RunContext<'_>,
+    possible: &[UnitSource],
+) -> Result<(), Diagnostic> {
+    let gate = KeepGate::new(context);
+    if possible.is_empty() {
+        return gate.check_uncertain(PartlyKnownSource::Unknown).await;
+    }
+
+    for source in possible {
+        match source {
+            UnitSource::Package { source: ModuleSource::Registry(module), .. } => {
+                gate.check_uncertain(PartlyKnownSource::Versions(&module.addr, None)).await?;
+            }
+            UnitSource::Package { source: ModuleSource::Remote(module), .. } => {
+                gate.check_uncertain(PartlyKnownSource::Refs(&any_ref(module))).await?;
+                check_other_readings(context, module).await?;
+            }
+            UnitSource::Package { source: ModuleSource::Local(_), .. }
+            | UnitSource::None
+            | UnitSource::Local { .. }
+            | UnitSource::Unknown => {}
+        }
+    }
+    Ok(())
+}
+
+/// The release of `module` at any ref. If it names no directory, the unknown part may.
+fn any_ref(module: &RemoteModule) -> Release {
+    let Some(git) = GitRelease::from_remote(module) else { return Release::from_remote(module) };
+
+    let subdir = git.subdir.clone().filter(|subdir| !subdir.is_empty());
+    Release::Git(GitRelease { subdir, ..git.with_tags(None) })
+}
+
+/// Awaits `check`, so that only one process of a run waits for a mirror that is down.
+async fn with_shared_outage<T>(context: &RunContext<'_>, check: impl Future<Output = T>) -> T {
+    let Some(served) = ServedMirror::for_context(context) else { return check.await };
+
+    served.share_outage(&context.policy());
+    let result = check.await;
+    served.share_outage(&context.policy());
+    result
+}
+
 /// The call for the directory of a remote catalog that a `cas::` source stands for; `None` if nothing
 /// can deny it, or the catalog cannot be read.
 async fn stored_call(context: &RunContext<'_>, unit: &LoadedUnit) -> Option<UnresolvedCall> {
-    let may_be_denied = context.policy().rules.can_deny() || context.installs_from_mirror();
-    let stored = may_be_denied.then(|| StoredSource::find(&unit.root, &unit.download))??;
+    let stored = context.may_deny().then(|| StoredSource::find(&unit.root, &unit.download))??;
 
     let resolver = resolver_for(context, true).ok()?;
     let locate = async |package: &_| stored.locate(package);
@@ -328,10 +355,10 @@ async fn admit_package(
     downloaded: Option<&DownloadedSource>,
     mode: Option<ShimCheck>,
 ) -> Result<(), Diagnostic> {
-    let rules = &context.policy().rules;
-    let mut asks_mirror = context.installs_from_mirror() && !rules.direct.has_call(source);
-    let checks_age = mode == Some(ShimCheck::Full) && locked.is_none() && rules.can_hold_back();
-    if !rules.can_deny() && !asks_mirror && !checks_age {
+    let policy = context.policy();
+    let mut asks_mirror = context.installs_from_mirror() && !policy.direct().has_call(source);
+    let checks_age = mode == Some(ShimCheck::Full) && locked.is_none() && policy.can_hold_back();
+    if !context.may_deny() && !checks_age {
         return Ok(());
     }
 
@@ -347,8 +374,9 @@ async fn admit_package(
     };
 
     // The server of this run asks the mirror once for all units and calls of the tool. It fails if
-    // its login is refused.
+    // its login is refused, and judges only single releases.
     if asks_mirror
+        && Release::from_call(&call.source, version.as_ref()).is_some()
         && !context.is_mirror_login_optional()
         && let Some(served) = ServedMirror::for_context(context)
     {
@@ -363,14 +391,18 @@ async fn admit_package(
         }
     }
 
-    let (resolver, purpose) = match asks_mirror.then(|| mirror_clients(context)).flatten() {
-        Some(clients) => (clients.modules, Purpose::Keep),
-        None => (resolver_for(context, needs_tags(rules, &call.source))?, Purpose::Audit),
+    let gate =
+        KeepGate::for_purpose(context, if asks_mirror { Purpose::Keep } else { Purpose::Audit });
+    let resolver = match gate.mirror_resolver() {
+        Some(resolver) => resolver,
+        None => &resolver_for(context, policy.needs_repository(&call.source))?,
     };
     if mode == Some(ShimCheck::SavedPlan) {
         resolver.refs.tolerate_unknown_tags();
     }
-    admit_module(&resolver, &call, version.as_ref(), commit.as_ref(), purpose).await?;
+    let admission =
+        admit_module(resolver, &call, version.as_ref(), commit.as_ref(), gate.purpose());
+    with_shared_outage(context, Box::pin(admission)).await?;
 
     let ModuleSource::Remote(module) = &call.source else { return Ok(()) };
     if checks_age {
@@ -378,27 +410,26 @@ async fn admit_package(
         let online = resolver_for(context, true)?;
         admit_module(&online, &call, None, commit.as_ref(), Purpose::Select).await?;
     }
-    check_other_readings(module, rules, context.environment)
+    with_shared_outage(context, Box::pin(check_other_readings(context, module))).await
 }
 
 /// Fails if Terragrunt may download `module` from a denied place that the rules do not see in its
 /// address.
-fn check_other_readings(
+async fn check_other_readings(
+    context: &RunContext<'_>,
     module: &RemoteModule,
-    rules: &ReleaseRules,
-    environment: &Environment,
 ) -> Result<(), Diagnostic> {
     // An address that we refuse to pass to git may lead to any host.
     if module.getter() == Getter::Git
         && let Err(refusal) = GitSource::parse(module.url())
-        && rules.check_uncertain(PartlyKnownSource::Unknown).is_err()
+        && KeepGate::new(context).check_uncertain(PartlyKnownSource::Unknown).await.is_err()
     {
         let error = Diagnostic::from(refusal);
         return Err(error.context("cannot apply the `deny` rules to the unit's source"));
     }
 
-    let Some(address) = public_bucket_address(module, environment) else { return Ok(()) };
-    rules.check_source(&address).map_err(|error| {
+    let Some(address) = public_bucket_address(module, context.environment) else { return Ok(()) };
+    KeepGate::new(context).check_address(&address).await.map_err(|error| {
         error.context("Terragrunt ignores the host in the unit's source, and asks a public cloud")
     })
 }
@@ -416,7 +447,7 @@ async fn admit_module(
         (Some(Err(refused)), _) => Err(refused.into()),
         (None, ModuleSource::Registry(module)) => {
             let versions = PartlyKnownSource::Versions(&module.addr, call.constraints.as_ref());
-            resolver.policy.rules.check_uncertain(versions).map_err(|error| {
+            resolver.check_uncertain(versions, purpose).await.map_err(|error| {
                 error
                     .context(format!("the version of `{}` is unknown", module.addr))
                     .hint("name an exact version")

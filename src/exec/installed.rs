@@ -9,13 +9,13 @@ use provender_foundation::address::{ModuleSource, ProviderAddr, Tool};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::cache::PackageCache;
 use provender_packages::context::{FetchRules, RunContext};
+use provender_packages::gate::ReleasePolicy;
 use provender_packages::module::{
     ChangedFiles, ModuleDrift, ModuleInstaller, ModuleRecord, ModuleResolver, ModulesDir,
 };
 use provender_packages::provider::ProvidersDir;
 use provender_packages::report::SilentReporter;
 use provender_project::read_locks_leniently;
-use provender_settings::ReleaseRules;
 
 use crate::tool_call::ShimCheck;
 
@@ -67,9 +67,9 @@ impl DependencySnapshot {
         cache: &PackageCache,
         root: &RootModule,
         module_lock: Option<&ModuleLock>,
-        rules: &ReleaseRules,
+        policy: &ReleasePolicy,
     ) {
-        let cache = cache.with_backend_host(rules.backend_host());
+        let cache = cache.with_backend_host(policy.backend_host());
         let providers_dir = ProvidersDir::new(root.data_dir.join("providers"));
         for (addr, lock) in &self.providers {
             for id in providers_dir.packages(addr, &lock.version) {
@@ -78,7 +78,7 @@ impl DependencySnapshot {
         }
 
         for (key, record) in self.modules {
-            let Some(source) = recorded_source(&record, root.tool, rules) else { continue };
+            let Some(source) = recorded_source(&record, root.tool, policy) else { continue };
             let locked = module_lock.and_then(|lock| lock.calls.get(key.as_str()));
             let identity = locked.map(|locked| &locked.identity);
             cache.keep_module(root.tool, &source, record.version.as_ref(), identity);
@@ -94,12 +94,12 @@ impl DependencySnapshot {
 pub(super) fn recorded_source(
     record: &ModuleRecord,
     tool: Tool,
-    rules: &ReleaseRules,
+    policy: &ReleasePolicy,
 ) -> Option<ModuleSource> {
     let source = ModuleSource::parse(&record.source, tool).ok()?;
 
     Some(match source.backend_alias() {
-        Some(_) => source.with_registry(rules.backend_host()),
+        Some(_) => source.with_registry(policy.backend_host()),
         None => source,
     })
 }

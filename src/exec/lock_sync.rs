@@ -207,7 +207,7 @@ pub(super) async fn apply_release_policy<'r>(
     root: &RootModule,
     required: impl FnOnce() -> Result<&'r ConfigRequirements, &'r Diagnostic>,
 ) -> Result<(), Diagnostic> {
-    if !context.policy().rules.can_block() {
+    if !context.may_block() {
         return Ok(());
     }
 

@@ -3,7 +3,8 @@
 //! `unit` merges a unit's file with those that it includes. `source` and `generate` decode the two
 //! parts that decide packages, and `variables` the `inputs` that module sources may use.
 //! `dependency` finds the outputs that it reads from other units.
-//! `unresolved` describes a part that cannot be computed. `scope` resolves references, and `functions` has Terragrunt's own
+//! `unresolved` describes a part that cannot be computed, and `source_address` what is known about such a source.
+//! `scope` resolves references, and `functions` has Terragrunt's own
 //! functions. `download` finds the files that Terragrunt changes in a downloaded source, and `hooks`
 //! those that its hooks may change. `store` reads the releases that Terragrunt has
 //! stored. `stack` reads stack files, `member` their blocks, and `template`
@@ -28,6 +29,7 @@ mod hooks;
 mod member;
 mod scope;
 mod source;
+mod source_address;
 mod stack;
 mod store;
 mod template;

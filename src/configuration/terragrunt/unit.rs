@@ -20,6 +20,7 @@ use crate::terragrunt::generate::{GeneratedFile, IfExists, empty_contents, gener
 use crate::terragrunt::hooks::merged_hooks;
 use crate::terragrunt::scope::{Scope, UnitContext};
 use crate::terragrunt::source::{UnitSource, with_subdir_before_query};
+use crate::terragrunt::source_address::possible_addresses;
 use crate::terragrunt::unresolved::{UnresolvedUnitPart, block_name};
 use crate::terragrunt::variables::{unit_inputs, unit_usage};
 
@@ -35,6 +36,9 @@ pub struct Unit {
     /// The files that the unit includes, as canonical paths.
     pub(crate) includes: Vec<PathBuf>,
     pub source: UnitSource,
+    /// If `source` is unknown: those that it may be, without their refs and versions. Empty if an
+    /// address is unknown, too.
+    pub possible_sources: Vec<UnitSource>,
     /// The position of the `version` or else the `source` argument, or the start of `file` if there
     /// is none.
     pub source_location: Location,
@@ -176,6 +180,7 @@ impl Unit {
             file: file.to_owned(),
             includes: Vec::new(),
             source: UnitSource::None,
+            possible_sources: Vec::new(),
             source_location: Location::new(file, 1),
             generated: Vec::new(),
             snippets: BTreeSet::new(),
@@ -241,6 +246,11 @@ impl Unit {
     fn read_source(&mut self, files: &[Option<Scope<'_>>], tool: Tool) {
         self.source = self.merged_source(files, tool).unwrap_or_else(|reasons| {
             self.unknown.extend(UnresolvedUnitPart::new("the source".to_owned(), reasons));
+
+            let mut readable = files.iter().rev().map_while(Option::as_ref);
+            let scope = readable.find(|scope| scope.file.terraform.contains_key("source"));
+            self.possible_sources =
+                scope.map(|scope| possible_addresses(scope, tool)).unwrap_or_default();
             UnitSource::Unknown
         });
     }

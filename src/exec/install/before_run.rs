@@ -6,12 +6,13 @@ use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Hint, Suggestion, UserDisplay as _, hint, shell, warning,
 };
 use provender_packages::context::{FetchRules, RunContext};
+use provender_packages::gate::KeepGate;
 use provender_packages::module::ModuleDrift;
 use provender_packages::provider::LockMode;
 use provender_project::{DependencyScope, installed_versions, read_locks};
 use provender_settings::environment;
 
-use crate::denied::{LockedProviders, denial_errors, mirror_clients, provider_denials};
+use crate::denied::{LockedProviders, denial_errors, provider_denials};
 use crate::install::passes::InstallPass;
 use crate::install::{CallInstaller, NextStep};
 use crate::installed::{DependencySnapshot, check_modules};
@@ -28,10 +29,10 @@ pub(super) async fn check_providers(
     selection: LockedProviders,
 ) -> NextStep {
     let context = context.for_tool_in(&dir.path, context.tool);
-    let mirror = mirror_clients(&context);
+    let gate = KeepGate::new(&context);
     let root = plain_root(&context, &dir.path, context.tool_choice());
 
-    let errors = provider_denials(&root, &context.policy().rules, mirror.as_ref(), selection).await;
+    let errors = provider_denials(&root, &gate, selection).await;
     if errors.is_empty() { NextStep::run_tool(Vec::new()) } else { NextStep::Stop(errors) }
 }
 
@@ -97,7 +98,7 @@ impl CallInstaller<'_> {
         // Keep `cache gc` from deleting the packages of a job that only plans or applies.
         if let Some(cache) = self.context.existing_cache() {
             let (selections, _) = DependencySnapshot::read(&self.root);
-            selections.mark_used(&cache, &self.root, lock, &self.context.policy().rules);
+            selections.mark_used(&cache, &self.root, lock, &self.context.policy());
         }
         self.refresh_providers().await
     }

@@ -27,7 +27,7 @@ use provender_project::{
     ConfigRequirements, SearchMode, check_generating_stacks, may_start_move, read_locks,
     root_requirements,
 };
-use provender_settings::{BlockedRelease, environment};
+use provender_settings::environment;
 
 use crate::checkpoint::{InstallCheckpoint, LockFileState};
 use crate::denied::LockedProviders;
@@ -372,9 +372,8 @@ impl<'a> CallInstaller<'a> {
 
         let requires_modules = self.requires_modules();
         let policy = self.context.policy();
-        let has_left_denied =
-            policy.rejected_releases().iter().any(BlockedRelease::is_denied_by_mirror);
-        let has_rules = self.module_lock.is_some() || policy.rules.can_block() || has_left_denied;
+        let may_have_denied = policy.may_have_left_denied();
+        let has_rules = self.module_lock.is_some() || may_have_denied || policy.can_hold_back();
         let is_init = self.call.command == ToolCommand::Init;
 
         let is_wrapped = (has_rules || requires_modules) && self.wrapper_installs_modules(&run);
@@ -393,8 +392,8 @@ impl<'a> CallInstaller<'a> {
             selections: has_rules.then(|| DependencySnapshot::read(&self.root).0),
             module_lock: self.module_lock.clone(),
             reads_state: self.call.installs_for_state(),
-            checks_kept_packages: is_init && (policy.rules.can_deny() || has_left_denied),
-            asks_mirror: has_left_denied,
+            checks_kept_packages: is_init && may_have_denied,
+            asks_mirror: policy.has_mirror_denied(),
             manifest: self.module_lock.as_ref().and_then(|_| manifest()),
             is_wrapped,
             watch,

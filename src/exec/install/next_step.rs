@@ -40,7 +40,7 @@ impl DownloadRestriction {
             Some(Self::Mirror)
         } else if !context.is_online() {
             Some(Self::Offline)
-        } else if context.policy().rules.can_deny() {
+        } else if context.may_deny() {
             Some(Self::DenyRule)
         } else {
             None
@@ -310,8 +310,7 @@ impl CallInstaller<'_> {
     /// Whether the tool has to finish `-upgrade`, because a state that only it reads may need a
     /// locked provider.
     fn leaves_upgrade_to_tool(&self) -> bool {
-        let has_policy = self.context.policy().rules.can_block();
-        if has_policy || DownloadRestriction::from_settings(&self.context).is_some() {
+        if self.context.may_block() || DownloadRestriction::from_settings(&self.context).is_some() {
             return false;
         }
 

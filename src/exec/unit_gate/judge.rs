@@ -34,7 +34,7 @@ pub(super) fn denying_context<'c>(
     dir: &Path,
 ) -> Result<Option<RunContext<'c>>, Diagnostic> {
     let context = context.for_root(dir, context.tool_choice())?;
-    Ok((context.policy().rules.can_deny() || context.installs_from_mirror()).then_some(context))
+    Ok(context.may_deny().then_some(context))
 }
 
 /// Fails if `run` would generate a stack from a denied catalog. Terragrunt runs the functions in its
@@ -208,7 +208,7 @@ async fn require_in_mirror(context: &RunContext<'_>, unit: &LoadedUnit) -> Resul
         return Ok(());
     };
 
-    let is_direct = context.policy().rules.direct.has_call(&call.source);
+    let is_direct = context.policy().direct().has_call(&call.source);
     if is_direct || matches!(served.ask(&question), Ok(Route::Mirror | Route::OriginFirst) | Err(_))
     {
         return Ok(());

@@ -68,7 +68,7 @@ impl PolicyApplier {
     ) -> Result<Self, Diagnostic> {
         let policy = context.for_mirroring().policy();
         policy.hide_warnings();
-        let recorded = mirror.planned_rules(source, &policy.rules).await?;
+        let recorded = mirror.planned_rules(source, policy.operator_rules()).await?;
 
         let mut run = Self {
             mirror: mirror.clone(),
@@ -83,7 +83,7 @@ impl PolicyApplier {
             is_postponed: false,
         };
         if run.changes_rules {
-            warn_about_directories(&run.policy.rules);
+            warn_about_directories(run.policy.operator_rules());
         }
         run.is_postponed = !run.write_rule_statuses(false).await?;
         Ok(run)
@@ -117,14 +117,14 @@ impl PolicyApplier {
     }
 
     fn rules(&self) -> MirrorRules<'_> {
-        MirrorRules::recording(&self.recorded, &self.policy.rules)
+        MirrorRules::recording(&self.recorded, self.policy.operator_rules())
     }
 
     /// Records the rules, and applies them to all catalogs. Returns `false`, and changes nothing, if
     /// clients would lose all versions and have nothing else left.
     async fn write_rule_statuses(&mut self, mut is_any_left: bool) -> Result<bool, Diagnostic> {
         let policy = Arc::clone(&self.policy);
-        let named = &policy.rules;
+        let named = policy.operator_rules();
         if !named.can_change_mirror() && self.recorded.is_empty() {
             return Ok(true);
         }
@@ -174,7 +174,7 @@ impl PolicyApplier {
     /// Whether the rules change `catalog`, or a block of the named file matches in it. An interrupted
     /// run may have changed the catalog, but not the index files.
     fn is_affected(&self, catalog: &Catalog) -> bool {
-        let named = &self.policy.rules;
+        let named = self.policy.operator_rules();
         let has_block = |id: EntryId| {
             let subject = Subject::entry(catalog, &id);
             subject.rule(named).is_some() || subject.deprecation(named).is_some()
@@ -193,7 +193,7 @@ impl PolicyApplier {
     async fn write_exact_denials(&mut self) -> Result<(), Diagnostic> {
         let policy = Arc::clone(&self.policy);
 
-        for denied in policy.rules.exact_denials() {
+        for denied in policy.operator_rules().exact_denials() {
             let Some((id, entry)) = skipped_entry(&denied) else { continue };
             let Some(mut snapshot) = self.mirror.read_intact(&id).await? else { continue };
             if snapshot.catalog.get(&entry.id()).is_some() {
@@ -284,7 +284,7 @@ impl PolicyApplier {
                     release.name,
                     entry.status()
                 );
-            } else if !release.is_denied() || self.policy.rules.can_change_mirror() {
+            } else if !release.is_denied() || self.policy.operator_rules().can_change_mirror() {
                 skipped.entry(id).or_default().push(entry);
             }
         }

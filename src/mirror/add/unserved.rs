@@ -22,7 +22,7 @@ pub fn warn_about_unserved_sources<'u>(
     let policy = context.policy();
 
     let mut by_cause = BTreeMap::<_, (_, Vec<_>)>::new();
-    for (unit, source) in units.filter(|(_, source)| !policy.rules.direct.has_call(source)) {
+    for (unit, source) in units.filter(|(_, source)| !policy.direct().has_call(source)) {
         if let Some((reason, edit)) = find_obstacle(context, unit, source, serves_registry) {
             let (_, names) = by_cause.entry((reason, unit.tool)).or_insert((edit, Vec::new()));
             names.push(format!("`{}`", unit.dir.user_display()));
@@ -39,10 +39,10 @@ pub fn warn_about_unserved_sources<'u>(
 
 /// Warns about each of the `catalogs` of stacks that is no git repository.
 pub(super) fn warn_about_unserved_catalogs(context: &RunContext<'_>, catalogs: &[UnresolvedCall]) {
-    let direct = &context.policy().rules.direct;
+    let policy = context.policy();
 
     for UnresolvedCall { source, location, .. } in catalogs {
-        if !is_served_by_git(source) && !direct.has_call(source) {
+        if !is_served_by_git(source) && !policy.direct().has_call(source) {
             let subject = format!("`{}` in `{}`", source.redacted(), location.file.user_display());
             warning!("`exec` cannot serve the catalog {subject} from the mirror, because it is not a git repository")
                 .hint("write the catalog's git repository as the `source`")

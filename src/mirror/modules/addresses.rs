@@ -169,7 +169,7 @@ impl NamedModuleWalk<'_, '_> {
         let may_skip = module.is_matched && origins.mirror.is_none() && !origins.is_offline();
         let offered = match origins.available_versions(addr, offline).await {
             Err(error) if may_skip => {
-                let rules = &origins.policy.rules;
+                let rules = origins.policy.operator_rules();
                 let reason = OmissionReason::from_module_error(&error.to_diagnostic(), addr, rules);
                 return reason.map(SelectedModuleVersions::Skipped).ok_or(error);
             }

@@ -12,6 +12,7 @@ use provender_foundation::address::ModuleAddr;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::version::{ModuleVersion, VersionSortKey};
 use provender_packages::context::RunContext;
+use provender_packages::gate::ReleasePolicy;
 use provender_packages::module::{
     GitModule, ModuleJob, ModuleResolver, OfflineVersions, ResolvedModuleJob, ScratchDir,
     VersionListingMirror,
@@ -264,10 +265,10 @@ impl VersionListingMirror for StoredVersions<'_> {
     async fn refused_versions(
         &self,
         addr: &ModuleAddr,
-        rules: &ReleaseRules,
+        policy: &ReleasePolicy,
     ) -> Result<Vec<BlockedRelease>, Diagnostic> {
         let snapshot = self.mirror.read(&CatalogId::Module(addr.clone())).await?;
-        Ok(refused_releases(&snapshot.catalog, rules))
+        Ok(refused_releases(&snapshot.catalog, policy.operator_rules()))
     }
 
     async fn mirrored_versions(&self, addr: ModuleAddr) -> Result<Vec<ModuleVersion>, Diagnostic> {

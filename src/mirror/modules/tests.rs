@@ -72,6 +72,10 @@ impl ModuleMirror for PanickingOrigin {
         Ok(MirrorDenials::default())
     }
 
+    async fn rules(&self) -> Result<MirrorDenials, Diagnostic> {
+        Ok(MirrorDenials::default())
+    }
+
     async fn has_ref(&self, _: &GitSource, _: &ModuleDownloader) -> bool {
         false
     }

@@ -283,7 +283,7 @@ impl<'w> MirrorModuleWriter<'w> {
     ) -> RepositoryWriter<'s> {
         let ModuleOptions { overwrite, mode, .. } = *self.options;
         let git = &self.origins.downloader.git;
-        let rules = &self.origins.policy.rules;
+        let rules = self.origins.policy.operator_rules();
         RepositoryWriter { git, rules, mirror: self.mirror, overwrite, mode, snapshot, slot }
     }
 
@@ -314,7 +314,7 @@ impl<'w> MirrorModuleWriter<'w> {
             let (id, _) = source_id(&job.source)?;
             let mut slot = self.copies.lock(&id).await;
             let store = async {
-                self.origins.policy.rules.check_source(&job.source.url)?;
+                self.origins.policy.operator_rules().check_source(&job.source.url)?;
                 let snapshot = self.mirror.read_for_update(&id).await?;
                 self.repository_writer(snapshot, &mut slot).store_commit(&job).await
             };

@@ -44,7 +44,7 @@ pub(crate) fn check_addition(
     id: &EntryId,
     policy: &ReleasePolicy,
 ) -> Result<(), Box<BlockedRelease>> {
-    check_refused(catalog, id, &policy.rules)?;
+    check_refused(catalog, id, policy.operator_rules())?;
 
     if *id == EntryId::Source || catalog.is_published(id) {
         return Ok(());

@@ -132,7 +132,7 @@ impl MirrorProviderWriter<'_> {
         let jobs = self.options.jobs;
         let mut resolution = resolve(self.source, requirements, platforms, prereleases, jobs).await;
 
-        let rules = &self.source.policy().rules;
+        let rules = self.source.policy().operator_rules();
         let warned = warn_about_typos(self.mirror, rules, &resolution.offered).await;
         resolution.failures.extend(warned.err());
 
@@ -184,7 +184,7 @@ impl MirrorProviderWriter<'_> {
         let refuse = |id| async move {
             // `update_catalog_and_list_jobs` reports a catalog that cannot be read.
             if let Ok(snapshot) = self.mirror.read(&id).await {
-                policy.refuse(refused_releases(&snapshot.catalog, &policy.rules));
+                policy.refuse(refused_releases(&snapshot.catalog, policy.operator_rules()));
             }
         };
         stream::iter(ids).for_each_concurrent(self.options.jobs, refuse).await;
@@ -421,7 +421,8 @@ impl<'a> ProviderMirrorRun<'a> {
         strays.retain(|id| provider.catalog.external(id).is_none());
 
         let policy = self.writer.source.policy();
-        let denied = strays.iter().map(|id| policy.rules.check_provider(addr, &id.version));
+        let denied =
+            strays.iter().map(|id| policy.operator_rules().check_provider(addr, &id.version));
         policy.record_denied(denied.filter_map(Result::err));
 
         jobs.extend(strays.into_iter().map(|id| job(id, FileState::Stray, false)));
@@ -465,7 +466,7 @@ impl<'a> ProviderMirrorRun<'a> {
 
         // Do not fail for an unrequested archive that is denied, so that a `deny` block can silence
         // a broken release.
-        let rules = &self.writer.source.policy().rules;
+        let rules = self.writer.source.policy().operator_rules();
         let is_denied = rules.check_provider(&outcome.id.addr, &outcome.id.version).is_err();
 
         if job.is_requested || (outcome.is_refused && !is_denied) {

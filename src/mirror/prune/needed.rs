@@ -90,7 +90,8 @@ impl PackagesToKeep {
             needed.add_unknown_calls(&requirements);
 
             // With a minimum age, calls select older versions, which have their own dependencies.
-            let rules = &group.context.policy().rules;
+            let project = group.context.policy();
+            let rules = project.operator_rules();
             if rules.can_block() {
                 let older =
                     needed.add(group, named, mirror, OfferedVersions::OldEnough(rules)).await;
@@ -202,7 +203,7 @@ fn module_errors(requirements: &MirrorRequirements<'_>) -> Vec<Diagnostic> {
 }
 
 fn offline_resolver(context: &RunContext<'_>) -> ModuleResolver {
-    let policy = ReleasePolicy::new(context.policy().rules.without_age_limits());
+    let policy = context.policy().without_age_limits();
     let mut origins = ModuleResolver::offline(context.tool, Arc::new(policy));
     origins.downloader.git.temp_dir = context.temp_dir();
 

@@ -172,15 +172,15 @@ impl Retention {
 
         let select = |(requirement, policy): &(ProviderRequirement, Arc<ReleasePolicy>)| {
             let matching = requirement.constraints.matching(&newest_first, Prereleases::ExactOnly);
-            let matching =
-                matching.filter(|version| policy.rules.check_provider(addr, version).is_ok());
+            let matching = matching
+                .filter(|version| policy.operator_rules().check_provider(addr, version).is_ok());
 
             // Keep the versions selected both with and without the minimum age, because clients may
             // or may not apply it.
             let matching: Vec<_> = matching.collect();
             let old_enough = matching.iter().copied().filter(|&version| {
                 let id = EntryId::Provider(version.clone());
-                !Subject::entry(catalog, &id).is_too_new(&policy.rules, self.now)
+                !Subject::entry(catalog, &id).is_too_new(policy.operator_rules(), self.now)
             });
 
             let choice = &requirement.choice;

@@ -65,7 +65,8 @@ pub async fn delete(
 
     let mirror = existing_mirror(context, &location).await?;
     let inventory = mirror.existing_inventory().await?;
-    let rules = &context.for_mirroring().policy().rules;
+    let project = context.for_mirroring().policy();
+    let rules = project.operator_rules();
 
     let mut targets = Vec::new();
     let mut entries = Vec::new();

@@ -89,7 +89,7 @@ impl<'g> MirrorRequirements<'g> {
 
         for provider in &required_packages.providers {
             let previous = provider.previous.as_ref().map(LockedVersion::version);
-            if is_direct(&policy.rules, &provider.addr, previous) {
+            if is_direct(policy.operator_rules(), &provider.addr, previous) {
                 self.direct.insert(provider.addr.to_string());
                 continue;
             }
@@ -129,7 +129,7 @@ impl<'g> MirrorRequirements<'g> {
             let moved =
                 context.settings.second_tool.and(locked.with_default_registry(context.tool));
             let addr = moved.unwrap_or_else(|| locked.clone());
-            if is_direct(&policy.rules, &addr, Some(&lock.version)) {
+            if is_direct(policy.operator_rules(), &addr, Some(&lock.version)) {
                 self.direct.insert(addr.to_string());
                 continue;
             }

@@ -87,7 +87,7 @@ impl<'a> MirrorTargets<'a> {
 
             let own = context.with_tool(context.settings.tool_for(&context.dir)?);
             all.add_projects(&own, context.project.files().last());
-            if self.is_recursive || context.policy().rules.blocks().next().is_none() {
+            if self.is_recursive || context.policy().operator_rules().blocks().next().is_none() {
                 all.require_any(found.not_found)?;
             }
         }

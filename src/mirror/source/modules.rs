@@ -172,6 +172,12 @@ impl ModuleMirror for MirrorModules {
         self.reader.denials(&catalog_id(source)?, &entry).await
     }
 
+    async fn rules(&self) -> Result<MirrorDenials, Diagnostic> {
+        let lists =
+            self.reader.rules().await.as_ref().map_err(Clone::clone)?.lists_for_clients(false);
+        Ok(MirrorDenials { lists, ..MirrorDenials::default() })
+    }
+
     async fn has_ref(&self, source: &GitSource, downloader: &ModuleDownloader) -> bool {
         let open = async { self.sources(downloader).await?.open_repository(source).await };
         open.await.is_ok()

@@ -61,6 +61,10 @@ impl MirrorReader {
         self.mirror.clone().await
     }
 
+    pub(super) async fn rules(&self) -> &Result<Arc<RecordedRules>, Diagnostic> {
+        self.rules.get_or_init(async || self.mirror().await?.rules_for_clients().await).await
+    }
+
     /// The mirror's rules, and the statuses for the entry `id`, which `catalog` need not have. Both are
     /// requested at once.
     pub(super) async fn denials(
@@ -68,7 +72,7 @@ impl MirrorReader {
         catalog: &CatalogId,
         id: &EntryId,
     ) -> Result<MirrorDenials, Diagnostic> {
-        let rules = self.rules.get_or_init(async || self.mirror().await?.rules_for_clients().await);
+        let rules = self.rules();
         let (catalog, rules) = try_join(self.catalog(catalog), async { Ok(rules.await) }).await?;
 
         let entry = catalog.get(id);
@@ -91,7 +95,8 @@ impl MirrorReader {
             Some(Status::Denied { reason }) => Some(BlockReason::in_mirror(reason.as_ref())),
             Some(_) | None => None,
         };
-        Ok(MirrorDenials { lists, entry, tags: catalog.tag_statuses() })
+        let versions = if *id == EntryId::Source { denied_versions(&catalog) } else { Vec::new() };
+        Ok(MirrorDenials { lists, entry, tags: catalog.tag_statuses(), versions })
     }
 
     /// The error for an address that the mirror does not have, or for one `version` of it.
@@ -181,6 +186,16 @@ impl MirrorReader {
         let read = async || Ok::<_, Diagnostic>(self.mirror().await?.find(id).await?.catalog);
         Ok(Arc::clone(&*self.catalogs.get_or_try_init(id.clone(), read).await?))
     }
+}
+
+/// The versions of a registry module that `catalog` denies.
+fn denied_versions(catalog: &Catalog) -> Vec<ModuleVersion> {
+    let denied = catalog.entries().filter(|entry| entry.status().is_denied());
+    let versions = denied.filter_map(|entry| {
+        let EntryId::Module(version) = entry.id() else { return None };
+        Some(version)
+    });
+    versions.collect()
 }
 
 impl fmt::Display for MirroredArchive {

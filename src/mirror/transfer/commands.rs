@@ -171,7 +171,8 @@ pub async fn import(
 
     let mode = request.mode.write_mode();
     let reporter = context.reporter();
-    let named = &context.for_mirroring().policy().rules;
+    let project = context.for_mirroring().policy();
+    let named = project.operator_rules();
     let source_rules = file.rules()?;
     let importer = Importer {
         mirror: &mirror,
@@ -299,13 +300,14 @@ pub async fn copy(
     let source_rules = source.recorded_rules().await?;
     let policy = PolicyApplier::begin_transfer(context, &mirror, &source_rules, mode).await?;
     let reporter = context.reporter();
+    let project = context.for_mirroring().policy();
     let importer = Importer {
         mirror: &mirror,
         trust: &destination.trust(context)?,
         unsigned: destination.new_keys,
         filter: &filter,
         signatures: destination.signatures,
-        rules: &context.for_mirroring().policy().rules,
+        rules: project.operator_rules(),
         recorded: &policy.recorded,
         reporter: &*reporter,
         overwrite: destination.overwrite,

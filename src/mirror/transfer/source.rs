@@ -98,7 +98,7 @@ impl SourceMirror {
             mirror,
             inventory,
             filter,
-            rules: ReleaseRules::clone(&context.policy().rules),
+            rules: ReleaseRules::clone(context.policy().operator_rules()),
             temp_dir: context.temp_dir(),
             unindexed: Mutex::default(),
             omitted: Mutex::new(omitted),

@@ -100,7 +100,7 @@ async fn record_rules(
     context: &RunContext<'_>,
     location: &MirrorLocation,
 ) -> Result<Vec<Diagnostic>, Diagnostic> {
-    if context.for_mirroring().policy().rules.recordable_blocks().next().is_none() {
+    if context.for_mirroring().policy().operator_rules().recordable_blocks().next().is_none() {
         return Ok(Vec::new());
     }
 

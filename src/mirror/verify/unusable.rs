@@ -162,7 +162,8 @@ impl CandidateStatuses<'_> {
     ) -> bool {
         // An unreadable catalog is reported when the package is read.
         let Ok(catalog) = self.reader.catalog(&candidates.catalog_id()).await else { return false };
-        let rules = &self.context.policy().rules;
+        let project = self.context.policy();
+        let rules = project.operator_rules();
 
         let known = candidates.known_entries(&catalog);
         if known.is_empty() {

@@ -22,7 +22,6 @@ use crate::context::mirror_location::{MirrorLocation, missing_mirror};
 use crate::context::overrides::{DevOverride, dev_overrides};
 use crate::context::package_sources::{PackageSources, Sources};
 use crate::context::run_context::RunContext;
-use crate::gate::ReleasePolicy;
 use crate::module::{
     ModuleDownloader, ModuleMirror, ModuleResolver, ModuleVersionCache, RefsCache,
     UncatalogedModules,
@@ -96,7 +95,7 @@ impl RunContext<'_> {
 
         let mut policy = self.policy();
         if rules.ignored_settings == IgnoredSettings::MinAge {
-            policy = Arc::new(ReleasePolicy::new(policy.rules.without_age_limits()));
+            policy = Arc::new(policy.without_age_limits());
         }
 
         // Behind a mirror, a registry would otherwise get no credentials (promise 5).

@@ -67,7 +67,7 @@ impl RunContext<'_> {
             && self.is_project_file_in_checkout();
 
         if rules.obeys_direct && !is_ignored {
-            self.policy().rules.direct.clone()
+            self.policy().direct().clone()
         } else {
             DirectSources::default()
         }
@@ -88,7 +88,7 @@ impl RunContext<'_> {
     /// Prints a note if a configured mirror limits the search for newer versions.
     pub fn note_configured_mirror(&self) {
         if self.settings.source.is_none() && self.installs_from_mirror() {
-            let has_direct = !self.policy().rules.direct.is_empty();
+            let has_direct = !self.policy().direct().is_empty();
             let others = if has_direct { " and the sources in `direct`" } else { "" };
             self.note(&format!(
                 "note: using only the configured mirror{others}; pass `--no-mirror` to ask the registries"

@@ -338,7 +338,7 @@ impl<'e> RunContext<'e> {
         let rules = rules.with_backend_host(self.backend_host.clone());
 
         let mut policies = self.shared.policies.lock();
-        if let Some(known) = policies.iter().find(|policy| policy.rules == rules) {
+        if let Some(known) = policies.iter().find(|policy| policy.is_for(&rules)) {
             return Arc::clone(known);
         }
 

@@ -4,7 +4,8 @@
 use std::sync::Arc;
 
 use provender_foundation::address::{GitRelease, Release};
-use provender_settings::{BlockReason, BlockedRelease, ReleaseRules};
+use provender_foundation::version::ModuleVersion;
+use provender_settings::{BlockReason, BlockedRelease, PartlyKnownSource, ReleaseRules};
 
 use crate::module::TagStatuses;
 
@@ -20,6 +21,8 @@ pub struct MirrorDenials {
     /// The stored denial of the version, the archive or the whole repository.
     pub entry: Option<BlockReason>,
     pub tags: TagStatuses,
+    /// The versions of a registry module that have a stored denial, if no single one was asked about.
+    pub versions: Vec<ModuleVersion>,
 }
 
 impl MirrorDenials {
@@ -36,5 +39,27 @@ impl MirrorDenials {
         }
 
         self.lists.iter().try_for_each(|list| list.check(release))
+    }
+
+    /// Describes a rule or a status that may deny a module that `source` stands for.
+    pub(super) fn possible_denial(&self, source: PartlyKnownSource<'_>) -> Option<String> {
+        if let Some(rule) = self.lists.iter().find_map(|list| list.possible_denial(source)) {
+            return Some(format!("the rule for `{}`", rule.label().escape_debug()));
+        }
+
+        let denied = match source {
+            PartlyKnownSource::Unknown => None,
+            PartlyKnownSource::Versions(addr, allowed) => {
+                let mut versions = self.versions.iter();
+                let version = versions.find(|own| allowed.is_none_or(|all| all.allows(own)));
+                version.map(|version| Release::module(addr, version))
+            }
+            PartlyKnownSource::Refs(release) if self.entry.is_some() => Some(release.clone()),
+            PartlyKnownSource::Refs(release) => {
+                let tag = self.tags.denied.keys().next();
+                release.source().zip(tag).map(|(package, tag)| Release::tag(package, tag))
+            }
+        };
+        denied.map(|release| format!("the status of {release}"))
     }
 }

@@ -4,8 +4,12 @@
 //! [`Gate::admit`] applies them and the minimum age. Only that creates an [`Admitted`], which the
 //! installers take. Each kind of package only tells the gate how to find the facts:
 //! [`admit_provider`] for providers, and `ModuleResolver::admit_call` for modules. Code that only
-//! has to skip denied versions asks [`provider_denial`] or `ModuleResolver::version_denial`.
+//! has to skip denied versions asks [`provider_denial`] or `ModuleResolver::version_denial`, and code
+//! that runs what is already installed asks a [`KeepGate`].
+//!
+//! The project's rules are private to this module, so that no code asks them and forgets the mirror.
 
+mod keep;
 mod mirror_denials;
 mod policy;
 
@@ -14,12 +18,13 @@ use std::ops::Deref;
 use jiff::Timestamp;
 
 use provender_foundation::address::{ProviderAddr, Release};
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::version::Version;
-use provender_settings::{BlockedRelease, ReleaseRules};
+use provender_settings::{BlockedRelease, PartlyKnownSource, ReleaseRules};
 
 use crate::provider::{PackageSource, PolicySource, SourceError};
 
+pub use keep::KeepGate;
 pub use mirror_denials::MirrorDenials;
 pub(crate) use policy::with_min_age_hint;
 pub use policy::{ReleaseDate, ReleasePolicy};
@@ -118,6 +123,22 @@ impl ReleasePolicy {
         Ok(Gate { policy: self, mirror: mirror.unwrap_or_default() })
     }
 
+    /// Like [`Self::gate`], for a package that is not known well enough to spare the request.
+    pub(crate) async fn open_gate(
+        &self,
+        purpose: Purpose,
+        denials: impl Future<Output = Result<MirrorDenials, Diagnostic>>,
+    ) -> Result<Gate<'_>, Diagnostic> {
+        let mirror =
+            if purpose == Purpose::Audit { None } else { self.ask_mirror(denials).await? };
+        Ok(Gate { policy: self, mirror: mirror.unwrap_or_default() })
+    }
+
+    /// The gate for [`Purpose::Audit`], which takes no request.
+    pub(crate) fn audit(&self) -> Gate<'_> {
+        Gate { policy: self, mirror: MirrorDenials::default() }
+    }
+
     /// Why the project or the mirror denies `release`. As for a listed version, a mirror that fails to
     /// tell is left to the admission that precedes any use.
     pub(crate) async fn denial(
@@ -137,6 +158,20 @@ impl Gate<'_> {
 
         // A mirror knows a package under its real host.
         self.mirror.check(&rules.names_of(release)[0])
+    }
+
+    /// Fails if the project or the mirror at `location` may deny a module that `source` stands for. The
+    /// caller adds how to name the source.
+    pub(crate) fn check_uncertain(
+        &self,
+        source: PartlyKnownSource<'_>,
+        location: &str,
+    ) -> Result<(), Diagnostic> {
+        self.policy.rules.check_uncertain(source)?;
+
+        let Some(denial) = self.mirror.possible_denial(source) else { return Ok(()) };
+        let message = format!("it may be denied by {denial} (in the mirror `{location}`)");
+        Err(ErrorKind::Denied.error(message))
     }
 
     /// Decides about `release`. The request for its `date` starts only if the decision depends on it.

@@ -8,12 +8,12 @@ use std::time::Duration;
 use jiff::Timestamp;
 use parking_lot::Mutex;
 
-use provender_foundation::address::{Hostname, ProviderAddr, Release};
+use provender_foundation::address::{Hostname, ModuleSource, ProviderAddr, Release};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning, with_causes};
 use provender_foundation::hash::{HashScheme, PackageHash};
-use provender_foundation::version::Version;
+use provender_foundation::version::{ModuleVersion, Version};
 use provender_protocols::registry::is_stated_date;
-use provender_settings::{AgeLimit, BlockReason, BlockedRelease, ReleaseRules};
+use provender_settings::{AgeLimit, BlockReason, BlockedRelease, DirectSources, ReleaseRules};
 
 use crate::provider::{PackageMeta, SourceError};
 use crate::report::WarningMode;
@@ -28,7 +28,8 @@ const DENIAL_TIMEOUT: Duration = Duration::from_secs(10);
 /// can report them or store their status in a mirror.
 #[derive(Debug)]
 pub struct ReleasePolicy {
-    pub rules: ReleaseRules,
+    /// Private, because a mirror has rules, too, and only the gate asks both.
+    pub(super) rules: ReleaseRules,
     /// Whether a mirror that refuses the login counts as down. All policies of a run share it.
     pub(crate) is_login_optional: Arc<AtomicBool>,
     log: DecisionLog,
@@ -60,6 +61,65 @@ impl ReleasePolicy {
     /// Creates a policy with no recorded decisions. It warns about skipped releases.
     pub fn new(rules: ReleaseRules) -> Self {
         Self { rules, is_login_optional: Arc::default(), log: DecisionLog::default() }
+    }
+
+    /// A new policy in which a release may have any age.
+    #[must_use]
+    pub fn without_age_limits(&self) -> Self {
+        Self::new(self.rules.without_age_limits())
+    }
+
+    pub(crate) fn is_for(&self, rules: &ReleaseRules) -> bool {
+        self.rules == *rules
+    }
+
+    /// The rules for a command that maintains a mirror, and records them there or derives its statuses
+    /// from them. They cannot tell whether a release may be used. The test `generated::layers` keeps
+    /// other code from calling this.
+    pub fn operator_rules(&self) -> &ReleaseRules {
+        &self.rules
+    }
+
+    /// The sources that bypass a mirror.
+    pub fn direct(&self) -> &DirectSources {
+        &self.rules.direct
+    }
+
+    /// Whether `source` bypasses a mirror, and so its rules, and the project does not deny it.
+    pub fn allows_direct(&self, source: &ModuleSource, version: Option<&ModuleVersion>) -> bool {
+        self.direct().has_call(source) && self.rules.check_call(source, version).is_ok()
+    }
+
+    /// The host that `localterraform.com` stands for.
+    pub fn backend_host(&self) -> Option<&Hostname> {
+        self.rules.backend_host()
+    }
+
+    /// Whether any release could be too new.
+    pub fn can_hold_back(&self) -> bool {
+        self.rules.can_hold_back()
+    }
+
+    /// The reason of the project's last `deprecate` block for `release`.
+    pub fn deprecation(&self, release: &Release) -> Option<&str> {
+        self.rules.deprecation(release)
+    }
+
+    /// Whether the gate may have to ask the repository of `source` for its refs, even without a mirror.
+    pub fn needs_repository(&self, source: &ModuleSource) -> bool {
+        let Some(Release::Git(git)) = Release::from_call(source, None) else { return false };
+        self.rules.depends_on_tags(&Release::Git(git.with_tags(None)))
+    }
+
+    /// Whether an installation may have left a denied release in place: the project denies any, or the
+    /// mirror has denied one in this run.
+    pub fn may_have_left_denied(&self) -> bool {
+        self.rules.can_deny() || self.has_mirror_denied()
+    }
+
+    /// Whether this run has left out a release because the mirror denies it.
+    pub fn has_mirror_denied(&self) -> bool {
+        self.log.rejected.lock().iter().any(BlockedRelease::is_denied_by_mirror)
     }
 
     /// Why a release of this `date` is held back; `None` if it is old enough, or has no date. If a
@@ -223,6 +283,11 @@ impl ReleasePolicy {
     pub fn record_denied(&self, denied: impl Iterator<Item = Box<BlockedRelease>>) {
         let certain: Vec<_> = denied.filter(|denied| !denied.is_ambiguous()).collect();
         self.log.rejected.lock().extend(certain.into_iter().map(|denied| *denied));
+    }
+
+    /// Calls [`Self::record_denied`] for those of the `listed` releases that the project denies.
+    pub(crate) fn record_listed(&self, listed: impl Iterator<Item = Release>) {
+        self.record_denied(listed.filter_map(|release| self.rules.check(&release).err()));
     }
 
     /// Makes version selection skip `releases`, which the destination mirror does not accept.

@@ -156,6 +156,11 @@ pub trait ModuleMirror: fmt::Debug + Send + Sync {
         version: Option<&ModuleVersion>,
     ) -> Result<MirrorDenials, Diagnostic>;
 
+    /// Like [`Self::denials`], for a module whose address is unknown. It has no statuses.
+    ///
+    /// Fails if the mirror cannot be read.
+    async fn rules(&self) -> Result<MirrorDenials, Diagnostic>;
+
     /// Whether the mirror can hand out the ref of `source`.
     async fn has_ref(&self, source: &GitSource, downloader: &ModuleDownloader) -> bool;
 

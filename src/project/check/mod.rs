@@ -57,7 +57,7 @@ pub async fn check(context: &RunContext<'_>) -> Result<CheckReport, Diagnostic> 
         .collect();
     let install_sources = SourcePool::for_roots(configured, &named, FetchRules::INSTALL)?;
     let install_roots = install_sources.attach(named.iter().cloned());
-    let has_age_rules = roots.iter().any(|root| root.source.policy().rules.can_hold_back());
+    let has_age_rules = roots.iter().any(|root| root.source.policy().can_hold_back());
     let dated = if has_age_rules { named.clone() } else { Vec::new() };
     let date_sources = SourcePool::for_roots(&trusted, &dated, UNTRUSTED_CHECKOUT)?;
 

@@ -97,7 +97,7 @@ impl<'a> PlatformDetector<'a> {
         locked: &[PackageHash],
         is_done: impl Fn(&HashOwners) -> bool,
     ) -> OwnedMutexGuard<HashOwners> {
-        let real_addr = addr.resolve_alias(root.source.policy().rules.backend_host());
+        let real_addr = addr.resolve_alias(root.source.policy().backend_host());
         let cached = self.find_in_cache(&real_addr, lock).await;
 
         let key = (root.source_id, addr.clone(), lock.version.clone());

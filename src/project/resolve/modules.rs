@@ -115,8 +115,7 @@ impl<'r> ModuleReadOptions<'r> {
 
     /// Whether a mirror leaves out a module because of `direct`. A denied one fails as usual.
     pub(super) fn is_direct(self, source: &ModuleSource, version: Option<&ModuleVersion>) -> bool {
-        let rules = &self.loader.resolver().policy.rules;
-        rules.direct.has_call(source) && rules.check_call(source, version).is_ok()
+        self.loader.resolver().policy.allows_direct(source, version)
     }
 
     /// Obtains the package that all `calls` need. It has to match the lock entry of each.

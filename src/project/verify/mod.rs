@@ -235,8 +235,7 @@ pub(crate) async fn check_published(
         );
     }
 
-    let ignores_direct =
-        context.direct_sources(UNTRUSTED_CHECKOUT) != context.policy().rules.direct;
+    let ignores_direct = context.direct_sources(UNTRUSTED_CHECKOUT) != *context.policy().direct();
     if ignores_direct && mirror.is_some() && !report.errors().is_empty() {
         context.note(
             "note: the comparison of hashes ignores `direct` in the checkout and in any git repository; pass `--config FILE` with a copy outside of them",

@@ -49,7 +49,7 @@ impl Rule {
 
     /// Whether the label names one provider or module without a host, and so names it on the public
     /// registries.
-    fn names_public_package(&self) -> bool {
+    pub(super) fn names_public_package(&self) -> bool {
         let address = self.address();
         let parts_without_host = match self.releases {
             ReleasePattern::Provider(..) => 2,

@@ -128,10 +128,10 @@ pub(super) fn apply_deprecation(
     package: &DependencyAddr,
     mut release: DependencyRelease,
 ) -> DependencyRelease {
-    let rules = &root.module_resolver.policy.rules;
+    let policy = &root.module_resolver.policy;
     if let Some(identity) = release.identity(package) {
         release.deprecation =
-            rules.deprecation(&identity).map(sanitize_server_text).or(release.deprecation);
+            policy.deprecation(&identity).map(sanitize_server_text).or(release.deprecation);
     }
     release
 }

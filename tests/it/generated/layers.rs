@@ -1,4 +1,5 @@
-//! The modules of the crates `mirror` and `exec` keep the order that `architecture.md` gives them.
+//! The modules of the crates `mirror` and `exec` keep the order that `architecture.md` gives them, and only the
+//! gate applies the rules for a package's user.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -17,6 +18,19 @@ fn module_of_the_mirror_uses_only_those_before_it() {
 #[test]
 fn module_of_exec_uses_only_those_before_it() {
     assert_order("exec");
+}
+
+/// The compiler keeps the project's rules private, but cannot offer them to only one other crate.
+#[test]
+fn only_the_code_that_maintains_a_mirror_gets_the_rules_of_the_project() {
+    let allowed =
+        ["src/mirror/", "src/packages/gate/", "src/packages/provider/select/resolution.rs"];
+
+    for (path, text) in rust_files("src/") {
+        let path = path.replace('\\', "/");
+        let is_allowed = allowed.iter().any(|place| path.contains(place));
+        assert!(is_allowed || !text.contains("operator_rules"), "`{path}` has to ask the gate");
+    }
 }
 
 fn assert_order(name: &str) {

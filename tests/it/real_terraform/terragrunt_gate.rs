@@ -8,7 +8,7 @@ use provender_test_support::repository::{git, smart_http_reply};
 use provender_test_support::{Outcome, Reply, programs};
 
 use super::terragrunt::unit;
-use super::terragrunt_mirror::{Origins, deny_in_mirror, module, repository};
+use super::terragrunt_mirror::{Origins, TFR_SOURCE, deny_in_mirror, module, repository};
 
 const HOOK: &str = "  before_hook \"h\" {\n    commands = [\"init\", \"plan\"]\n    execute = [\"sh\", \"run.sh\"]\n  }\n";
 
@@ -361,5 +361,51 @@ fn gate_works_with_a_release_that_reads_no_quotes() {
     ] {
         let outcome = exec(&origins, &format!("{start} {arguments}")).expect_code(code);
         assert_eq!(take_log(&origins), ran, "{outcome}");
+    }
+}
+
+#[test]
+fn mirror_stops_an_unknown_version_only_for_its_own_rules_and_while_it_responds() {
+    let Some(origins) = Origins::new() else { return };
+    origins.write_unit("app", TFR_SOURCE, "");
+    origins.write_unit("other", &origins.git_source("v1"), "");
+    origins.lock_and_mirror(&[]);
+
+    let flag = "feature \"version\" {\n  default = \"1.0.0\"\n}\n";
+    let source = TFR_SOURCE.replace("1.0.0", "${feature.version.value}");
+    origins.context().write("flagged/terragrunt.hcl", unit(&source, "") + flag);
+    let source = origins.git_source("v1") + "${feature.version.value == \"\" ? \"x\" : \"\"}";
+    origins.context().write("git/terragrunt.hcl", unit(&source, "") + flag);
+    let plan = |dir: &str, mirror: &str| {
+        exec(&origins, &format!("--mirror {mirror} -- terragrunt plan --working-dir {dir}"))
+    };
+
+    deny_in_mirror(&origins, &["acme/other/any@1.0.0"]);
+    plan("flagged", "../mirror").expect_code(0);
+
+    deny_in_mirror(&origins, &["acme/app/any@2.0.0"]);
+    let rule = "it may be denied by the rule for `acme/app/any@2.0.0` (in the mirror `";
+    plan("flagged", "../mirror").expect_failure(1, rule);
+    plan("git", "../mirror").expect_code(0);
+
+    origins.registry.intercept(|_| Some(Reply::status(503)));
+    plan("git", &origins.registry.url("/mirror/")).expect_code(0);
+}
+
+#[test]
+fn run_without_a_shim_gets_a_note_where_it_may_need_no_tool() {
+    let Some(origins) = Origins::new() else { return };
+    origins.write_unit("app", &origins.git_source("v1"), "");
+    let note = "note: Terragrunt did not run `terraform` or `tofu` through a shim";
+
+    // Terragrunt asks for the version, which does not count.
+    for (arguments, has_note) in [
+        ("run --all --filter ./none -- plan", true),
+        ("exec --working-dir app -- true", true),
+        ("run --all --filter ./app -- plan", false),
+    ] {
+        let outcome = exec(&origins, &format!("-- terragrunt {arguments}")).expect_code(0);
+        assert_eq!(outcome.stderr.contains(note), has_note, "{outcome}");
+        assert!(!outcome.stderr.contains("warning:"), "{outcome}");
     }
 }

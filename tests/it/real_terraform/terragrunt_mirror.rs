@@ -19,7 +19,7 @@ use provender_test_support::{
 
 use super::terragrunt::{Live, unit};
 
-const TFR_SOURCE: &str = "tfr:///acme/app/any//app?version=1.0.0";
+pub(super) const TFR_SOURCE: &str = "tfr:///acme/app/any//app?version=1.0.0";
 const PLAN_ALL: &str = "run --all -- plan -no-color";
 
 /// A module whose plan prints `text`.

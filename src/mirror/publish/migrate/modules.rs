@@ -25,7 +25,7 @@ impl Migration<'_> {
         let offline = || module_versions_error(addr, ModuleDownloadError::Offline.into());
         let registry = self.run.clients.modules.registry.as_ref().ok_or_else(offline)?;
 
-        let rules = &self.run.clients.modules.policy.rules;
+        let rules = self.run.clients.modules.policy.operator_rules();
         let listed = match registry.available_versions(addr).await {
             Err(error)
                 if self.skip(None, OmissionReason::from_module_error(&error, addr, rules)) =>

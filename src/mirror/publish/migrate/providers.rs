@@ -52,7 +52,7 @@ impl Migration<'_> {
         addr: &ProviderAddr,
     ) -> Result<SourceRegistryProvider, Diagnostic> {
         let source = &self.run.clients.source;
-        let rules = &source.policy().rules;
+        let rules = source.policy().operator_rules();
         let omission =
             |error: &SourceError| SkipReason::from_error(error, addr, rules).map(Into::into);
         let listed = match source.available_versions(addr).await {

@@ -11,7 +11,7 @@ use futures_util::{StreamExt, stream};
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_configuration::{ModuleWalk, RootModule, UnresolvedCall};
-use provender_foundation::address::{CallKey, ModuleSource, SourceAuthor};
+use provender_foundation::address::{CallKey, ModuleSource, Release, SourceAuthor};
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Hint, Location, ReasonDetail, ReasonKind,
 };
@@ -132,7 +132,7 @@ impl<'c> TreeCheck<'c> {
         let resolver = self.tree.finder.fetcher.resolver();
         let locked = find_pinning_entry(self.tree.finder.lock, call)?;
         let version = locked.version.as_ref();
-        resolver.policy.rules.check_call(&call.source, version).err()?;
+        resolver.policy.audit().check(&Release::from_call(&call.source, version)?).err()?;
 
         // The name may be that of a branch.
         let admission =

@@ -12,7 +12,7 @@ use provender_foundation::task::boxed;
 use provender_foundation::version::ModuleVersion;
 use provender_protocols::git::GitSource;
 use provender_protocols::registry::SpecifiedModule;
-use provender_settings::BlockedRelease;
+use provender_settings::{BlockedRelease, PartlyKnownSource};
 
 use crate::gate::{Admission, Gate, MirrorDenials, Purpose, ReleaseDate, with_min_age_hint};
 use crate::module::mirror::{CatalogSource, ModuleMirror};
@@ -82,6 +82,50 @@ impl ModuleResolver {
         let denials =
             denials(self.registry_mirror(addr), CatalogSource::Registry(addr), Some(version));
         Box::pin(self.policy.denial(&Release::module(addr, version), denials)).await
+    }
+
+    /// Fails if the project or the mirror may deny a module that `source` stands for, or if the mirror
+    /// refuses to tell. The caller adds how to name the source.
+    pub async fn check_uncertain(
+        &self,
+        source: PartlyKnownSource<'_>,
+        purpose: Purpose,
+    ) -> Result<(), Diagnostic> {
+        let package = match source {
+            PartlyKnownSource::Refs(release) => release.source(),
+            PartlyKnownSource::Unknown | PartlyKnownSource::Versions(..) => None,
+        };
+        let is_git = matches!(source, PartlyKnownSource::Refs(Release::Git(_)));
+        let git = package.filter(|_| is_git).map(|package| package.trim_start_matches("git::"));
+        let git = git.and_then(|url| GitSource::parse(url).ok());
+
+        let (mirror, catalog) = match (source, &git) {
+            (PartlyKnownSource::Versions(addr, _), _) => {
+                (self.registry_mirror(addr), Some(CatalogSource::Registry(addr)))
+            }
+            (_, Some(git)) => (self.repository_mirror(git), Some(CatalogSource::Repository(git))),
+            _ if package.is_some_and(|package| self.direct.has_source(package)) => (None, None),
+            // An archive's catalog is named by its whole URL, which is unknown.
+            _ => (self.mirror.as_deref(), None),
+        };
+
+        let request = async {
+            match catalog {
+                Some(catalog) => denials(mirror, catalog, None).await,
+                None => rules(mirror).await,
+            }
+        };
+        let gate = Box::pin(self.policy.open_gate(purpose, request)).await?;
+        gate.check_uncertain(source, mirror.map_or("", ModuleMirror::location))
+    }
+
+    /// The gate with all rules, but without the statuses of any package. Fails like
+    /// [`Self::admit_call`].
+    pub(crate) async fn gate_for_any_module(
+        &self,
+        purpose: Purpose,
+    ) -> Result<Gate<'_>, Diagnostic> {
+        Box::pin(self.policy.open_gate(purpose, rules(self.mirror.as_deref()))).await
     }
 
     /// Why the age rules hold back a locked version, as far as its source states a date.
@@ -177,7 +221,7 @@ impl ModuleResolver {
         let named = search.open;
         let may_be_too_new = named.git_ref().kind() == RefKind::MovingTag
             && purpose.checks_age()
-            && self.policy.rules.can_hold_back();
+            && self.policy.can_hold_back();
 
         if named.tags.is_none() && (search.may_be_denied || may_be_too_new) {
             return search.find(call, git).await;
@@ -224,6 +268,14 @@ async fn denials(
 ) -> Result<MirrorDenials, Diagnostic> {
     match mirror {
         Some(mirror) => mirror.denials(source, version).await,
+        None => Ok(MirrorDenials::default()),
+    }
+}
+
+/// Like [`denials`], for no module in particular.
+async fn rules(mirror: Option<&dyn ModuleMirror>) -> Result<MirrorDenials, Diagnostic> {
+    match mirror {
+        Some(mirror) => mirror.rules().await,
         None => Ok(MirrorDenials::default()),
     }
 }

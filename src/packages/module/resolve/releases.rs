@@ -6,9 +6,10 @@ use provender_foundation::address::ModuleAddr;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
-use provender_settings::{BlockedRelease, ReleaseRules};
+use provender_settings::BlockedRelease;
 
 use crate::cache::{ModuleCache, ReleaseScope};
+use crate::gate::ReleasePolicy;
 
 /// A mirror that can list the versions of a module.
 #[async_trait]
@@ -19,13 +20,13 @@ pub trait VersionListingMirror: Sync {
     async fn mirrored_versions(&self, addr: ModuleAddr) -> Result<Vec<ModuleVersion>, Diagnostic>;
 
     /// The versions of `addr` that the mirror does not accept: those that it has deleted, and those
-    /// that it denies unless `rules` allow them again.
+    /// that it denies unless the rules of `policy` allow them again.
     ///
     /// Fails if the module's catalog cannot be read.
     async fn refused_versions(
         &self,
         addr: &ModuleAddr,
-        rules: &ReleaseRules,
+        policy: &ReleasePolicy,
     ) -> Result<Vec<BlockedRelease>, Diagnostic>;
 }
 

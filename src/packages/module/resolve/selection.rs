@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use jiff::Timestamp;
 
-use provender_foundation::address::{ModuleAddr, Tool};
+use provender_foundation::address::{ModuleAddr, Release, Tool};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::{
     LatestVersions, ModuleConstraints, ModuleVersion, PrereleaseSyntax, Prereleases,
@@ -146,15 +146,13 @@ impl ModuleResolver {
             versions.dedup();
             versions.truncate(MAX_VERSIONS);
 
-            let rules = &self.policy.rules;
-            let denied =
-                versions.iter().filter_map(|version| rules.check_module(addr, version).err());
-            self.policy.record_denied(denied);
+            self.policy
+                .record_listed(versions.iter().map(|version| Release::module(addr, version)));
 
             if let OfflineVersions::Mirror(destination) = offline
                 && !self.is_offline_for(addr)
             {
-                self.policy.refuse(destination.refused_versions(addr, rules).await?);
+                self.policy.refuse(destination.refused_versions(addr, &self.policy).await?);
             }
             Ok::<_, ModuleInstallError>(versions)
         };

@@ -86,7 +86,7 @@ impl Drop for FetchedProviderPackage {
 impl CachedProviderFetcher<'_> {
     /// The package cache, which resolves `localterraform.com` as the source does.
     pub fn cache(&self) -> Option<PackageCache> {
-        Some(self.downloader.cache?.with_backend_host(self.source.policy().rules.backend_host()))
+        Some(self.downloader.cache?.with_backend_host(self.source.policy().backend_host()))
     }
 
     /// The digests of the cache entries that may have the `needed` content of package `id`. Empty

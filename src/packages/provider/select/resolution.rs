@@ -6,7 +6,7 @@ use std::sync::Arc;
 use futures_util::{StreamExt, stream};
 use tracing::Instrument;
 
-use provender_foundation::address::{PackageId, Platform, ProviderAddr};
+use provender_foundation::address::{PackageId, Platform, ProviderAddr, Release};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::task::contain_panic;
 use provender_foundation::version::{Prereleases, Version};
@@ -153,12 +153,9 @@ async fn resolve_provider(
             Ok(response) => {
                 report_registry_warnings(addr, &response);
 
-                let policy = source.policy();
-                let denied = response
-                    .versions
-                    .iter()
-                    .filter_map(|entry| policy.rules.check_provider(addr, &entry.version).err());
-                policy.record_denied(denied);
+                let listed = response.versions.iter();
+                let listed = listed.map(|entry| Release::provider(addr, &entry.version));
+                source.policy().record_listed(listed);
 
                 // Record only a registry's list, since a mirror's is incomplete. Only registries
                 // name plugin protocols.
@@ -169,7 +166,12 @@ async fn resolve_provider(
                 response
             }
             Err(error) => {
-                resolution.skip_or_fail(addr, error, requirements, &source.policy().rules);
+                resolution.skip_or_fail(
+                    addr,
+                    error,
+                    requirements,
+                    source.policy().operator_rules(),
+                );
                 return resolution;
             }
         }

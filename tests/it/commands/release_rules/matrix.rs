@@ -381,6 +381,53 @@ impl Matrix {
         }
     }
 
+    /// Plans a unit with each of the `sources`, which cannot be computed, under `rule` in each place.
+    /// Each source comes with its effect.
+    fn check_uncomputed(&self, rule: &str, sources: &[(&str, Effect)], index: usize) {
+        let Some(terragrunt) = find_terragrunt() else { return };
+        let cx = &self.modules.base.cx;
+        let rule = rule.replace("ADDRESS", &self.address);
+        cx.write("rules.hcl", &rule);
+
+        let dir = format!("recorded-{index}");
+        self.run(&format!("mirror copy --from filled --to {dir}")).expect_code(0);
+        self.run(&format!("mirror verify {dir} --fix --config rules.hcl")).expect_code(0);
+        let server =
+            MirrorServer::from_command(cx.command(["serve", "filled", "--config", "rules.hcl"]));
+        let site = self.static_server(&dir);
+
+        for (place, options) in [
+            (Place::Project, String::new()),
+            (Place::Directory, format!(" --mirror ../{dir}")),
+            (Place::Server, format!(" --mirror http://{}/", server.address())),
+            (Place::StaticServer, format!(" --mirror {}/", site.base_url())),
+        ] {
+            for (source, effect) in sources {
+                let flags = "feature \"ref\" {\n  default = \"v1.1.0\"\n}\n";
+                let flags =
+                    format!("{flags}feature \"all\" {{\n  default = \"{}\"\n}}\n", self.url());
+                cx.write("flagged/terragrunt.hcl", flags + &unit_with_source(source));
+                cx.write("flagged/provender.hcl", if place == Place::Project { &rule } else { "" });
+
+                let line =
+                    format!("exec -C flagged{options} -- {} run -- plan", terragrunt.display());
+                let outcome = self.run(&line);
+                let context = format!("{rule}\n{place:?}, {source}");
+                assert_effect(&outcome, *effect, &context);
+
+                let names_mirror = outcome.stderr.contains("(in the mirror `");
+                let is_for_mirror = *effect == Effect::Denied && place != Place::Project;
+                assert_eq!(names_mirror, is_for_mirror, "{context}: {outcome}");
+            }
+        }
+    }
+
+    /// The source of the unit `new`.
+    fn url(&self) -> String {
+        let text = self.modules.base.cx.read("new/terragrunt.hcl");
+        text.split('"').nth(1).unwrap().to_owned()
+    }
+
     /// Writes an edited copy of `old` to `root`.
     fn write_edited(&self, root: &str, edit: Edit) {
         let cx = &self.modules.base.cx;
@@ -549,6 +596,24 @@ fn rules_hold_for_a_moving_tag() {
 #[test]
 fn rules_hold_for_the_moving_tag_of_a_unit() {
     Matrix::new(Source::Unit(Name::Query("?ref=v1"))).check_denials();
+}
+
+#[test]
+fn all_places_agree_about_a_unit_with_an_unknown_ref_or_source() {
+    let matrix = Matrix::new(Source::Unit(TAG));
+    let unknown_ref = matrix.url().replace("v1.1.0", "${feature.ref.value}");
+
+    for (index, (rule, for_ref, for_source)) in [
+        ("deny \"ADDRESS@v1.1.0\" {}", Effect::Denied, Effect::Denied),
+        ("deny \"ADDRESS-other@v1.1.0\" {}", Effect::None, Effect::Denied),
+        ("deny \"hashicorp/aws@1.1.0\" {}", Effect::None, Effect::None),
+    ]
+    .into_iter()
+    .enumerate()
+    {
+        let sources = [(&*unknown_ref, for_ref), ("${feature.all.value}", for_source)];
+        matrix.check_uncomputed(rule, &sources, index);
+    }
 }
 
 #[test]
