@@ -9,6 +9,9 @@ use provender_foundation::diagnostic::{Hint, Suggestion, UserDisplay as _, hint,
 use provender_packages::context::RunContext;
 use provender_settings::environment;
 
+/// Terragrunt names a download after its address.
+const NEW_DOWNLOAD_HINT: &str = "Terragrunt then starts a new download, without a local state; back up such a state first, and copy it there";
+
 const SERVER_HINT: &str =
     "if its origin is out of reach, see the guide to the server, `docs/guides/server.md`";
 
@@ -63,8 +66,10 @@ fn find_obstacle(
     source: &ModuleSource,
     serves_registry: bool,
 ) -> Option<(String, Vec<Hint>)> {
-    let use_git =
-        || vec!["write the module's git repository as the `source`".into(), SERVER_HINT.into()];
+    let use_git = || {
+        let edit = "write the module's git repository as the `source`";
+        [edit, NEW_DOWNLOAD_HINT, SERVER_HINT].map(Hint::from).into()
+    };
     let host = match source {
         ModuleSource::Registry(module) => module.addr.hostname().for_comparison(),
         ModuleSource::Remote(_) if !is_served_by_git(source) => {
@@ -85,11 +90,11 @@ fn find_obstacle(
     let edit = format!("replace `tfr://{host}/` with `tfr:///`");
     let tool = unit.tool;
     if host == tool.default_host() {
-        Some((reason, vec![edit.into()]))
+        Some((reason, vec![edit.into(), NEW_DOWNLOAD_HINT.into()]))
     } else if Tool::ALL.iter().any(|other| host == other.default_host()) {
         let meaning = format!("{edit}, which means `{}` for `{tool}`", tool.default_host());
         let hint = hint!("{meaning}; then run ", Suggestion::lock(), " and update the mirror");
-        Some((reason, vec![hint]))
+        Some((reason, vec![hint, NEW_DOWNLOAD_HINT.into()]))
     } else {
         (!has_server).then(|| (reason, use_git()))
     }

@@ -328,8 +328,10 @@ fn mirror_names_the_sources_that_cannot_be_served() {
     assert_snapshot!(own_messages(&origins, &outcome), @"
     warning: `exec` cannot serve the source of `other` from the mirror, because Terragrunt asks `registry.opentofu.org` itself
     hint: replace `tfr://registry.opentofu.org/` with `tfr:///`, which means `registry.terraform.io` for `terraform`; then run `provender lock --recursive --tool terraform` and update the mirror
+    hint: Terragrunt then starts a new download, without a local state; back up such a state first, and copy it there
     warning: `exec` cannot serve the source of `long-a`, `long-b` from the mirror, because Terragrunt asks `registry.terraform.io` itself
     hint: replace `tfr://registry.terraform.io/` with `tfr:///`
+    hint: Terragrunt then starts a new download, without a local state; back up such a state first, and copy it there
     ");
 }
 
@@ -638,6 +640,7 @@ fn terragrunt_without_the_token_is_sent_to_the_public_registry() {
     assert_snapshot!(own_messages(&origins, &outcome), @"
     warning: `exec` cannot serve the source of `tfr` from the mirror, because `tfr:///` sources need Linux, and Terragrunt 0.81.5 or newer
     hint: write the module's git repository as the `source`
+    hint: Terragrunt then starts a new download, without a local state; back up such a state first, and copy it there
     hint: if its origin is out of reach, see the guide to the server, `docs/guides/server.md`
     warning: the command failed without running `terraform` or `tofu` through a shim, so the cache, the mirror, the module lock and the release policy did not apply
     ");
