@@ -67,7 +67,7 @@ pub use terragrunt::{
     DependencyOutput, GENERATED_UNITS_DIR, GenerateEffect, GenerationStatus, HookScope,
     STACK_LOCKS_DIR, STACK_MANIFEST_FILE, StoredReleases, TemplateOriginals, Unit, UnitDownload,
     UnitEnvironment, UnitSource, UnresolvedUnitPart, generating_stacks, has_configuration,
-    has_signature, has_stack_file, public_bucket_address, stack_generation, stack_lock_dir,
+    has_stack_file, public_bucket_address, stack_generation, stack_lock_dir,
 };
 pub use tool_choice::{ToolChoice, ToolChoiceOrigin};
 pub use unresolved_part::{UnresolvedPart, UnresolvedPartKind, UnsupportedSyntax};

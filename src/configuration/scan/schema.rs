@@ -162,12 +162,14 @@ const UNIT_TERRAFORM: BodySchema = BodySchema {
     // In the JSON syntax, these arguments look like blocks.
     known_unused: Some(&[
         "include_in_copy",
-        "exclude_from_copy",
         "mutable",
         "update_source_with_cas",
         "no_dot_terragrunt_cache",
     ]),
-    ..deferred(&[], NameFilter::Only(&["source", "version", "copy_terraform_lock_file"]))
+    ..deferred(
+        &[],
+        NameFilter::Only(&["source", "version", "copy_terraform_lock_file", "exclude_from_copy"]),
+    )
 };
 
 const EXTRA_ARGUMENTS: BlockSchema =

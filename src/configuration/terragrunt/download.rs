@@ -27,10 +27,16 @@ pub struct UnitDownload {
     /// The generated files of any kind, by clean path below the module's directory.
     pub generated: BTreeMap<String, GenerateEffect>,
     /// Whether a block of a newer Terragrunt may generate others.
-    pub has_unknown_block: bool,
+    has_unknown_block: bool,
+    /// Whether it depends on an environment variable which paths the blocks name.
+    pub has_variable_path: bool,
+    /// Whether `exclude_from_copy` may leave out files of the unit or of a local source.
+    pub excludes_files: bool,
     pub hooks: HookScope,
     /// The commands around which a hook may run a file of the download; `None` if they are unknown.
     hook_commands: Option<Vec<String>>,
+    /// The commands before which a hook may write a file; `None` for all of them.
+    commands_after_hooks: Option<Vec<String>>,
     /// Whether the command line of a hook copies or deletes configuration before `init`.
     pub has_copying_hook: bool,
     /// Whether the lock file of the working copy may stay there, and not be copied into the unit.
@@ -74,6 +80,26 @@ impl UnitDownload {
         self.hook_commands.as_ref().is_none_or(|names| names.iter().any(is_run))
     }
 
+    /// Whether a hook may have written a file when `command` starts; without one, when any starts.
+    pub fn has_hook_before(&self, command: Option<&str>) -> bool {
+        let names = self.commands_after_hooks.as_ref();
+        names.is_none_or(|names| names.iter().any(|name| Some(&**name) == command))
+    }
+
+    /// Whether no block can write a path that `generated` lacks.
+    pub fn knows_all_blocks(&self) -> bool {
+        self.hooks != HookScope::Unknown && !self.has_unknown_block && !self.has_variable_path
+    }
+
+    /// Makes the blocks and hooks count that may apply in another environment. `fixed` is the same
+    /// download, read without any variable. A shim has the tool's environment, which `extra_arguments`
+    /// and `inputs` have changed since Terragrunt read the unit.
+    pub(super) fn allow_for_any_environment(&mut self, fixed: Self) {
+        self.generated.extend(fixed.generated);
+        self.has_variable_path = fixed.hooks == HookScope::Unknown;
+        self.commands_after_hooks = fixed.commands_after_hooks;
+    }
+
     /// Reads the download settings from `files`: the unit's Terragrunt files in merge order, with
     /// `None` for an unreadable file.
     pub(super) fn new(source: Option<Arc<str>>, files: &[Option<Scope<'_>>]) -> Self {
@@ -87,6 +113,7 @@ impl UnitDownload {
         let hooks = merged_hooks(files);
         let unread = files.iter().filter(|file| file.is_none()).map(|_file| None);
         let commands: Option<Vec<_>> = hooks.iter().map(Hook::commands).chain(unread).collect();
+        let later_commands: Option<Vec<_>> = hooks.iter().map(Hook::later_commands).collect();
 
         let unknown_blocks =
             || files.iter().flatten().filter_map(|scope| scope.file.unknown_block.as_ref());
@@ -97,8 +124,12 @@ impl UnitDownload {
             dir: argument("download_dir").map(|dir| PathBuf::from(&*dir)),
             generated: inputs.map(|name| (name.to_owned(), GenerateEffect::Unknown)).collect(),
             has_unknown_block: unknown_blocks().any(|kind| kind != "variables"),
+            has_variable_path: false,
+            excludes_files: (files.iter().flatten())
+                .any(|scope| scope.file.terraform.contains_key("exclude_from_copy")),
             hooks: hooks.iter().map(Hook::write_scope).max().unwrap_or_default(),
             hook_commands: commands.map(|commands| commands.concat()),
+            commands_after_hooks: later_commands.map(|commands| commands.concat()),
             has_copying_hook: hooks.iter().any(Hook::changes_configuration),
             keeps_lock_file: keeps_lock_file(files),
             program: argument("terraform_binary").filter(|name| !name.is_empty()),

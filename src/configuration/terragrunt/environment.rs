@@ -69,6 +69,11 @@ impl UnitEnvironment {
         Self { registry_host: None, mirror_host: None, ..self.clone() }
     }
 
+    /// A copy in which `get_env` may read no variable.
+    pub(super) fn without_variables(&self) -> Self {
+        Self { allowed: BTreeMap::new(), is_unrestricted: false, ..self.clone() }
+    }
+
     /// The names from `--allow-env`.
     pub fn allowed_names(&self) -> Vec<String> {
         self.allowed.keys().cloned().collect()

@@ -141,6 +141,7 @@ fn abspath(call: &FunctionCall<'_>) -> EvalResult {
 fn get_env(call: &FunctionCall<'_>) -> EvalResult {
     let name = &call.arguments[0];
     call.scope.context.limit.charge(name.len())?;
+    call.scope.context.has_read_variable.set(true);
 
     let value = call.scope.context.environment.get(name)?.or(call.argument(1));
     value.map(Value::from).ok_or_else(|| EvalError::UnsetVariable { variable: name.to_string() })

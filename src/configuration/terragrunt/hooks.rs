@@ -10,6 +10,8 @@ use crate::terragrunt::scope::Scope;
 
 /// The command under which Terragrunt runs the hooks around a download.
 pub(super) const DOWNLOAD_COMMAND: &str = "init-from-module";
+/// The command under which it runs those that follow the reading of a unit.
+const READ_COMMAND: &str = "terragrunt-read-config";
 
 const COPY_WORDS: [&str; 7] = ["cp", "ln", "mv", "rsync", "copy", "Copy-Item", "Move-Item"];
 const DELETE_WORDS: [&str; 5] = ["rm", "unlink", "-delete", "del", "Remove-Item"];
@@ -73,6 +75,16 @@ impl Hook<'_, '_> {
         let is_late =
             self.strings("commands").is_some_and(|commands| !commands.iter().any(is_early));
         if is_late { HookScope::OtherCommands } else { HookScope::Init }
+    }
+
+    /// The commands before which the hook may write a file. `None` stands for all of them, as for a hook
+    /// at or before `init`.
+    pub(super) fn later_commands(&self) -> Option<Vec<String>> {
+        let commands = self.commands()?;
+        if commands.iter().any(|name| ["init", DOWNLOAD_COMMAND, READ_COMMAND].contains(&&**name)) {
+            return None;
+        }
+        Some(if self.kind_and_label().0 == "before_hook" { commands } else { Vec::new() })
     }
 
     /// The commands around which the hook may run a file of the download; `None` if they are unknown.

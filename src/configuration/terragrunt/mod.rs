@@ -45,7 +45,6 @@ pub use environment::UnitEnvironment;
 pub use file_names::{GENERATED_UNITS_DIR, STACK_MANIFEST_FILE, has_configuration};
 pub(crate) use file_names::{STACK_FILE, unit_file};
 pub(crate) use generate::IfExists;
-pub use generate::has_signature;
 pub use hooks::HookScope;
 pub use source::{UnitSource, public_bucket_address};
 pub use stack::{

@@ -4,7 +4,7 @@
 //! A reference evaluates only the member that it selects. `local.common.locals.version` is known
 //! even if the other locals of that file are not.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
@@ -42,6 +42,8 @@ pub(super) struct UnitContext<'c> {
     pub(super) limit: CostLimit,
     /// The files that `file` and `templatefile` have named, as canonical paths.
     pub(super) snippets: RefCell<BTreeSet<PathBuf>>,
+    /// Whether `get_env` has been called.
+    pub(super) has_read_variable: Cell<bool>,
     files: RefCell<BTreeMap<PathBuf, Rc<TerragruntFile>>>,
     /// Values by main file, file and name. While a value is being evaluated, it is stored as a
     /// circular reference.
@@ -61,6 +63,7 @@ impl<'c> UnitContext<'c> {
             environment,
             limit: CostLimit::default(),
             snippets: RefCell::default(),
+            has_read_variable: Cell::new(false),
             files: RefCell::default(),
             values: RefCell::default(),
         }

@@ -98,12 +98,23 @@ impl<'r> UnitReader<'r> {
 
     /// The unit's download, as far as it is known.
     pub(crate) fn read_download(&self) -> UnitDownload {
-        let download = self.with_scope(|mut unit, _, files| {
+        let (mut download, has_read_variable) = self.evaluate_download();
+        if has_read_variable {
+            let environment = self.environment.without_variables();
+            let reader = UnitReader::new(&self.dir, self.repository, &environment);
+            download.allow_for_any_environment(reader.evaluate_download().0);
+        }
+        download
+    }
+
+    /// The download in this reader's environment, and whether a variable was read for it.
+    fn evaluate_download(&self) -> (UnitDownload, bool) {
+        let download = self.with_scope(|mut unit, own, files| {
             let source = unit.terraform_argument(&files, "source").ok().flatten();
             let source = source.map(|(_, text)| with_subdir_before_query(&text).into());
-            UnitDownload::new(source, &files)
+            (UnitDownload::new(source, &files), own.context.has_read_variable.get())
         });
-        download.unwrap_or_else(|_| UnitDownload::new(None, &[None]))
+        download.unwrap_or_else(|_| (UnitDownload::new(None, &[None]), false))
     }
 
     /// The unit's `inputs`, as values of variables.

@@ -66,16 +66,14 @@ impl CallInstaller<'_> {
             .warn();
         }
 
-        let hint: Hint = match (unit, mode) {
+        let hint: Hint = match (unit, mode, &dir.downloaded) {
             // Some wrappers run `init` again if an error names it, as the tool's own error does.
-            (None, _) => {
+            (None, ..) => {
                 let init = shell::literal(self.context.tool.name()).literal("init");
                 hint!("run ", Suggestion::Install, ", or {init} through `exec`")
             }
-            (Some(_), ShimCheck::Full) => {
-                download_hint(dir.downloaded.as_ref(), &self.root.data_dir, &[])
-            }
-            (Some(_), ShimCheck::SavedPlan) => "run Terragrunt's `init` through `exec`".into(),
+            (Some(_), ShimCheck::Full, Some(downloaded)) => download_hint(downloaded, &[]),
+            (Some(_), ..) => "run Terragrunt's `init` through `exec`".into(),
         };
         let needs_init = modules.needs_install();
         let mut errors = modules.into_errors(&match mode {

@@ -3,10 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use provender_configuration::{HookScope, StoredReleases, has_signature};
+use provender_configuration::{HookScope, StoredReleases};
 use provender_foundation::archive::{FileChanges, FileList};
 use provender_foundation::diagnostic::{Diagnostic, Hint, Suggestion, hint, warning, with_causes};
-use provender_foundation::fs::ConfinedPath;
 use provender_packages::module::{GitModule, ModuleChanges, ModuleInstallError};
 use provender_protocols::git::checked_out_commit;
 
@@ -17,6 +16,7 @@ use crate::unit_source::decision::{
 };
 use crate::unit_source::expected::ExpectedSource;
 use crate::unit_source::files::UnitDownloadDiffer;
+use crate::unit_source::generated::{Doubt, GeneratedFiles};
 use crate::unit_source::record::{TOKEN_FILE, VerificationRecord, download_id};
 use crate::unit_source::repair::{DEFAULT_DATA_DIR, download_hint, report_leftovers, set_aside};
 
@@ -24,7 +24,10 @@ use crate::unit_source::repair::{DEFAULT_DATA_DIR, download_hint, report_leftove
 pub(super) struct UnitSourceVerifier<'c> {
     expected: &'c ExpectedSource<'c>,
     files: UnitDownloadDiffer<'c>,
+    generated: &'c GeneratedFiles<'c>,
     hooks: HookScope,
+    /// See [`DownloadFacts::has_earlier_hook`].
+    has_earlier_hook: bool,
     occasion: Occasion,
     record: Option<VerificationRecord>,
     /// Whether Terragrunt has made no other download since `record` was written.
@@ -74,7 +77,9 @@ impl<'c> UnitSourceVerifier<'c> {
     pub(super) fn new(
         expected: &'c ExpectedSource<'c>,
         working_dir: Option<&Path>,
+        generated: &'c GeneratedFiles<'c>,
         hooks: HookScope,
+        has_earlier_hook: bool,
         occasion: Occasion,
     ) -> Self {
         let files = UnitDownloadDiffer::new(expected, working_dir);
@@ -82,7 +87,16 @@ impl<'c> UnitSourceVerifier<'c> {
         let recorded = record.as_ref().and_then(|record| record.download.clone());
         let is_same_download =
             recorded.is_some() && recorded == download_id(expected.downloaded, &files.module_dir);
-        Self { expected, files, hooks, occasion, record, is_same_download }
+        Self {
+            expected,
+            files,
+            generated,
+            hooks,
+            has_earlier_hook,
+            occasion,
+            record,
+            is_same_download,
+        }
     }
 
     /// Compares the download with its package, before the tool runs. Names the edits, and
@@ -91,7 +105,9 @@ impl<'c> UnitSourceVerifier<'c> {
     /// Fails if the tool must not start.
     pub(super) async fn run(self) -> Result<(), Diagnostic> {
         let context = self.expected.context;
-        let Some(comparison) = self.compare().await? else { return Ok(()) };
+        let Some(comparison) = self.compare().await? else {
+            return self.reject_removed_blocks();
+        };
 
         // A release that has moved may have any file, so ask the source once for each download.
         let is_known = comparison.is_confirmed() || comparison.differences.is_empty();
@@ -101,8 +117,10 @@ impl<'c> UnitSourceVerifier<'c> {
             is_served.and_then(|answer| self.reject_other_source(&comparison).map(|()| answer));
         let is_served = checked.inspect_err(|_error| self.record_refusal(&comparison))?;
 
-        // If only a hook's existence excuses a file, the next run has to ask the source again.
         let leftovers = Box::pin(self.set_aside(&comparison)).await?;
+        self.generated.forget_removed()?;
+
+        // If only a hook's existence excuses a file, the next run has to ask the source again.
         if is_served || !comparison.differences.iter().any(FileDifference::is_package_file) {
             self.write_record(&comparison);
         }
@@ -180,6 +198,7 @@ impl<'c> UnitSourceVerifier<'c> {
 
         let mut state = self.state();
         self.trace_to_record(&mut differences);
+        self.trace_to_blocks(&mut differences);
 
         // The store knows an added file, but not one of another release that a hook has then edited.
         if state != DownloadState::Accepted
@@ -194,8 +213,15 @@ impl<'c> UnitSourceVerifier<'c> {
         let is_after_hooks = hooks >= HookScope::Init
             || (hooks != HookScope::None
                 && (self.occasion != Occasion::Init || (self.record.is_none() && self.has_run())));
-        let has_copying_hook = self.expected.download.has_copying_hook;
-        let facts = DownloadFacts { state, has_commit, hooks, is_after_hooks, has_copying_hook };
+        let facts = DownloadFacts {
+            state,
+            has_commit,
+            hooks,
+            is_after_hooks,
+            has_earlier_hook: self.has_earlier_hook,
+            has_copying_hook: self.expected.download.has_copying_hook,
+            has_variable_path: self.expected.download.has_variable_path,
+        };
         Ok(Some(Comparison { package, expected, differences, facts, fingerprint }))
     }
 
@@ -304,11 +330,6 @@ impl<'c> UnitSourceVerifier<'c> {
             || (data_dir.starts_with(dir) && data_dir.exists())
     }
 
-    /// Otherwise a file may still be generated. Without its backend, a plan would have an empty state.
-    fn knows_all_blocks(&self) -> bool {
-        self.hooks != HookScope::Unknown && !self.expected.download.has_unknown_block
-    }
-
     /// Marks the files that are known from the last check.
     fn trace_to_record(&self, differences: &mut [FileDifference]) {
         let (Some(record), [_, ..]) = (&self.record, &*differences) else { return };
@@ -319,25 +340,30 @@ impl<'c> UnitSourceVerifier<'c> {
         let names: BTreeSet<_> = earlier.iter().flat_map(FileList::names).collect();
         let others = earlier.and_then(|package| self.files.compare(&package).ok());
         let others: BTreeSet<_> = others.into_iter().flatten().map(|file| file.name).collect();
-        let generated: BTreeSet<_> = self.files.generated().collect();
 
         for file in differences.iter_mut().filter(|file| file.kind != FileKind::Tool) {
             // A new download overwrites the edits of the package's files.
             let is_added = file.change == FileChange::Added;
             let recorded = (is_current || is_added).then(|| record.edits.get(&file.name)).flatten();
-            let is_unnamed = self.knows_all_blocks() && !generated.contains(&file.name);
-            let of_block = if is_unnamed { record.generated.get(&file.name) } else { None };
 
             if names.contains(&file.name) && !others.contains(&file.name) {
                 file.origin = FileOrigin::EarlierPackage;
-            } else if of_block.is_some_and(|digest| *digest == self.files.digest(&file.name)) {
-                let is_signed = has_signature(&self.files.dir.join(&file.name));
-                file.origin =
-                    if is_signed { FileOrigin::SignedBlock } else { FileOrigin::UnsignedBlock };
-            } else if (names.contains(&file.name) || of_block.is_some()) && is_added {
+            } else if names.contains(&file.name) && is_added {
                 file.origin = FileOrigin::EarlierName;
             } else if recorded.is_some_and(|digest| *digest == self.files.digest(&file.name)) {
                 file.origin = FileOrigin::Edit;
+            }
+        }
+    }
+
+    /// Marks the files of earlier `generate` blocks.
+    fn trace_to_blocks(&self, differences: &mut [FileDifference]) {
+        for file in differences.iter_mut().filter(|file| file.origin != FileOrigin::EarlierPackage)
+        {
+            if self.generated.removed().any(|name| name == file.name) {
+                file.origin = FileOrigin::RemovedBlock;
+            } else if self.generated.is_kept(&file.name, || self.files.digest(&file.name)) {
+                file.origin = FileOrigin::UnreadBlock;
             }
         }
     }
@@ -368,10 +394,32 @@ impl<'c> UnitSourceVerifier<'c> {
     }
 
     fn reject_other_source(&self, comparison: &Comparison) -> Result<(), Diagnostic> {
-        let Some(refused) = comparison.describe(&[ChangedFileAction::Stop]) else { return Ok(()) };
+        if let Some(refused) = comparison.describe(&[ChangedFileAction::Stop]) {
+            let hint = self.hint(&comparison.select(&[ChangedFileAction::Stop]));
+            return Err(self.expected.mismatch(&refused.to_string()).hint(hint));
+        }
 
-        let hint = self.hint(&comparison.select(&[ChangedFileAction::Stop]));
-        Err(self.expected.mismatch(&refused.to_string()).hint(hint))
+        if comparison.select(&[ChangedFileAction::StopForHook]).is_empty() {
+            return Ok(());
+        }
+        Err(self.stop_for_blocks(comparison, Doubt::Hook))
+    }
+
+    /// Fails if a removed block has left a file, since without the package, its original is unknown. A
+    /// saved plan has its own copy of the configuration.
+    fn reject_removed_blocks(&self) -> Result<(), Diagnostic> {
+        let names: Vec<_> = self.generated.removed().collect();
+        if names.is_empty() || self.expected.mode == ShimCheck::SavedPlan {
+            return Ok(());
+        }
+        Err(self.generated.stop(&names, Doubt::Original, self.files_to_delete(&[])))
+    }
+
+    /// The error for the files of removed blocks. Its hint also deletes those of an earlier release.
+    fn stop_for_blocks(&self, comparison: &Comparison, doubt: Doubt) -> Diagnostic {
+        let of_blocks = comparison.differences.iter().filter(|file| file.is_of_removed_block());
+        let names: Vec<_> = of_blocks.map(|file| file.name.as_str()).collect();
+        self.generated.stop(&names, doubt, self.files_to_delete(&comparison.select(LEFT_OVER)))
     }
 
     /// Moves the files of an earlier release or block away. Returns their new directory, and them.
@@ -393,7 +441,11 @@ impl<'c> UnitSourceVerifier<'c> {
 
         let backup = if files.iter().any(|file| file.is_package_file()) {
             let repaired = self.expected.read_package(repair).await;
-            repaired.map_err(|error| not_compared(error).hint(self.hint(&[])))??
+            repaired.map_err(|error| {
+                tracing::info!("cannot read the unit's source: {}", with_causes(&error));
+                self.record_refusal(comparison);
+                self.stop_for_blocks(comparison, Doubt::Original)
+            })??
         } else {
             repair(Path::new(""))?
         };
@@ -419,9 +471,10 @@ impl<'c> UnitSourceVerifier<'c> {
         }
     }
 
-    /// Keeps a wrong download from passing as edited, once its source is right again.
+    /// Keeps a wrong download from passing as edited, once its source is right again. Without any record,
+    /// the download that the hint leads to would not count as a new one.
     fn record_refusal(&self, comparison: &Comparison) {
-        if !comparison.is_confirmed() {
+        if !comparison.is_confirmed() || self.record.is_none() {
             let record = self.record.clone().unwrap_or_default();
             let record =
                 VerificationRecord { refused_key: Some(self.expected.pin.key()), ..record };
@@ -440,13 +493,6 @@ impl<'c> UnitSourceVerifier<'c> {
             }
         }
 
-        let mut generated = BTreeMap::new();
-        if let (Some(record), false) = (&self.record, self.knows_all_blocks()) {
-            generated.clone_from(&record.generated);
-        }
-        generated
-            .extend(self.files.generated().map(|name| (name.clone(), self.files.digest(&name))));
-
         let is_intact = !comparison.differences.iter().any(FileDifference::is_package_file);
         let record = VerificationRecord {
             key: self.expected.pin.key(),
@@ -455,7 +501,6 @@ impl<'c> UnitSourceVerifier<'c> {
             refused_key: None,
             fingerprint: if is_intact { comparison.fingerprint.clone() } else { None },
             edits,
-            generated,
         };
         if !self.is_same_download || self.record.as_ref() != Some(&record) {
             record.write(self.expected.downloaded, &self.files.module_dir);
@@ -464,12 +509,15 @@ impl<'c> UnitSourceVerifier<'c> {
 
     /// How to get a download without the `refused` differences.
     fn hint(&self, refused: &[&FileDifference]) -> Hint {
-        let added = refused.iter().filter(|file| file.change == FileChange::Added);
-        let mut left_over: Vec<_> = added.map(|file| self.files.dir.join(&file.name)).collect();
-        left_over.push(self.files.module_dir.join(TOKEN_FILE));
+        download_hint(self.expected.downloaded, &self.files_to_delete(refused))
+    }
 
-        let data_dir = ConfinedPath::new(&self.files.data_dir);
-        download_hint(Some(self.expected.downloaded), &data_dir, &left_over)
+    /// Those of the `refused` files that a new download would not replace, and the one that identifies
+    /// this download.
+    fn files_to_delete(&self, refused: &[&FileDifference]) -> Vec<PathBuf> {
+        let added = refused.iter().filter(|file| file.change == FileChange::Added);
+        let paths = added.map(|file| self.files.dir.join(&file.name));
+        paths.chain([self.files.module_dir.join(TOKEN_FILE)]).collect()
     }
 }
 

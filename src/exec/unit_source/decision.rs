@@ -3,7 +3,7 @@
 
 use provender_configuration::HookScope;
 
-use ChangedFileAction::{NameEdit, Pass, SetAside, SetAsideAndStop, Stop, Warn};
+use ChangedFileAction::{NameEdit, Pass, SetAside, SetAsideAndStop, Stop, StopForHook, Warn};
 
 /// How a file differs from the package.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -36,11 +36,11 @@ pub(super) enum FileKind {
 pub(super) enum FileOrigin {
     /// It is as in the package that was checked here before.
     EarlierPackage,
-    /// It is as a `generate` block has left it, and the unit no longer has that block.
-    SignedBlock,
-    /// The same without Terragrunt's signature, so a hook may write that file, too.
-    UnsignedBlock,
-    /// That package or block had a file of this name, but with other content.
+    /// A `generate` block has written it, and the unit no longer has that block.
+    RemovedBlock,
+    /// It is as a block has left it that may be in a part of the unit that cannot be read.
+    UnreadBlock,
+    /// The package that was checked before had a file of this name, but with other content.
     EarlierName,
     /// It is as in another release in Terragrunt's store.
     Store,
@@ -71,6 +71,7 @@ pub(super) enum DownloadState {
 
 /// The facts that are the same for all files.
 #[derive(Debug, Clone, Copy)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts about a download")]
 pub(super) struct DownloadFacts {
     pub(super) state: DownloadState,
     /// Whether the download is a clone at the locked commit.
@@ -78,7 +79,12 @@ pub(super) struct DownloadFacts {
     pub(super) hooks: HookScope,
     /// Whether a hook may have run between the download and this check.
     pub(super) is_after_hooks: bool,
+    /// Whether a hook runs at or before `init`, or before this command. It need not run again after the
+    /// file of a block is gone.
+    pub(super) has_earlier_hook: bool,
     pub(super) has_copying_hook: bool,
+    /// Whether the path of a block depends on an environment variable.
+    pub(super) has_variable_path: bool,
 }
 
 /// The response to a differing file.
@@ -95,19 +101,19 @@ pub(super) enum ChangedFileAction {
     /// Also stops this call. A hook or a block may write that file, and a plan without it could destroy
     /// resources.
     SetAsideAndStop,
+    /// Stops, because either a removed block or a hook may have written the file.
+    StopForHook,
     Stop,
 }
 
 impl FileDifference {
     pub(super) fn decide(&self, facts: DownloadFacts) -> ChangedFileAction {
         match (self.kind, self.change) {
-            (FileKind::Tool | FileKind::OtherModule, _) => Pass,
-            _ if self.origin == FileOrigin::UnsignedBlock && facts.is_after_hooks => {
-                SetAsideAndStop
-            }
-            _ if matches!(self.origin, FileOrigin::SignedBlock | FileOrigin::UnsignedBlock) => {
-                SetAside
-            }
+            (FileKind::Tool, _) => Pass,
+            _ if self.origin == FileOrigin::RemovedBlock && facts.has_earlier_hook => StopForHook,
+            _ if self.origin == FileOrigin::RemovedBlock => SetAside,
+            _ if self.origin == FileOrigin::UnreadBlock => Pass,
+            (FileKind::OtherModule, _) => Pass,
             (FileKind::Misspelled, _) => Warn,
             (_, FileChange::Added) => self.decide_added(facts),
             (_, FileChange::Changed | FileChange::Removed) => self.decide_changed(facts),
@@ -150,11 +156,16 @@ impl FileDifference {
             (_, _) if is_doubtful => Stop,
             // The part that cannot be computed usually generates it.
             (Configuration, _) if facts.hooks == HookScope::Unknown => Pass,
+            (_, _) if facts.has_variable_path => Pass,
             (Configuration, _) if has_hooks => NameEdit,
             (Configuration, _) => Stop,
             (_, Unknown) if !has_hooks && facts.state != DownloadState::Accepted => Stop,
             (_, _) => Pass,
         }
+    }
+
+    pub(super) fn is_of_removed_block(&self) -> bool {
+        self.origin == FileOrigin::RemovedBlock && self.kind != FileKind::Tool
     }
 
     /// Whether the package has the file, and the tool does not write it.
@@ -168,7 +179,9 @@ mod tests {
     use super::DownloadState::{Accepted, Traceable, Untraceable};
     use super::FileChange::{Added, Changed, Removed};
     use super::FileKind::{Configuration, Data, Generated, Input};
-    use super::FileOrigin::{EarlierName, EarlierPackage, Store, Unknown};
+    use super::FileOrigin::{
+        EarlierName, EarlierPackage, RemovedBlock, Store, Unknown, UnreadBlock,
+    };
     use super::*;
 
     #[test]
@@ -181,6 +194,9 @@ mod tests {
             (Configuration, Added, EarlierPackage, Traceable, [SetAside; 3]),
             (Configuration, Added, EarlierName, Traceable, [SetAside, SetAside, SetAsideAndStop]),
             (Configuration, Added, Unknown, Traceable, [Stop, NameEdit, NameEdit]),
+            (Configuration, Added, RemovedBlock, Accepted, [SetAside, SetAside, StopForHook]),
+            (Configuration, Changed, RemovedBlock, Traceable, [SetAside, SetAside, StopForHook]),
+            (Configuration, Added, UnreadBlock, Untraceable, [Pass; 3]),
             (Input, Added, Unknown, Untraceable, [Stop; 3]),
             (Input, Added, Unknown, Accepted, [Pass; 3]),
             (Data, Changed, Unknown, Traceable, [Stop, Stop, NameEdit]),
@@ -198,7 +214,9 @@ mod tests {
                         has_commit: false,
                         hooks,
                         is_after_hooks,
+                        has_earlier_hook: is_after_hooks,
                         has_copying_hook: false,
+                        has_variable_path: false,
                     })
                 });
 

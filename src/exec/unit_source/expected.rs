@@ -1,15 +1,16 @@
 //! The package that the download of a unit has to be, and the errors if it is another one.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_configuration::{
     DownloadedSource, RootModule, ToolChoice, UnitDownload, UnresolvedCall,
 };
-use provender_foundation::address::{CallKey, ModuleSource};
+use provender_foundation::address::{CallKey, ModuleSource, PackageSubdir};
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Location, UserDisplay, hint, with_causes,
 };
+use provender_foundation::fs;
 use provender_foundation::hash::{CommitId, PackageIdentity};
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::module::{
@@ -74,6 +75,13 @@ pub(super) struct ExpectedSource<'e> {
 }
 
 impl ExpectedSource<'_> {
+    /// The canonical path of the module's directory in the download. Blocks the thread.
+    pub(super) fn module_dir(&self) -> PathBuf {
+        let subdir = self.call.source.directory().unwrap_or_else(|_| PackageSubdir::root());
+        let dir = subdir.to_path(&self.downloaded.dir);
+        fs::canonicalize(&dir).unwrap_or(dir)
+    }
+
     /// The lock entry, if it is in the other tool's registry, as when Terragrunt finds `tofu` on the
     /// machine of a team that locks for Terraform.
     pub(super) fn counterpart(&self) -> Option<&LockedModule> {

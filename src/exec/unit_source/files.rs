@@ -53,8 +53,7 @@ impl<'d> UnitDownloadDiffer<'d> {
         let dir = &expected.downloaded.dir;
 
         let subdir = call.source.directory().unwrap_or_else(|_| PackageSubdir::root());
-        let module_dir = subdir.to_path(dir);
-        let module_dir = fs::canonicalize(&module_dir).unwrap_or(module_dir);
+        let module_dir = expected.module_dir();
 
         Self {
             dir,
@@ -250,14 +249,6 @@ impl<'d> UnitDownloadDiffer<'d> {
         let mut generated = self.source.download.generated.iter();
         let is_at_path = |name: &str| fs::normalize_path(&self.module_dir.join(name)) == path;
         generated.find(|(name, _)| is_at_path(name)).map(|(_, effect)| *effect)
-    }
-
-    /// The names in the download of the files that the unit generates.
-    pub(super) fn generated(&self) -> impl Iterator<Item = String> {
-        self.source.download.generated.keys().filter_map(|name| {
-            let path = fs::normalize_path(&self.module_dir.join(name));
-            Some(fs::to_slash_string(path.strip_prefix(self.dir).ok()?))
-        })
     }
 
     /// Whether the unit has a file of its own in the place of the download's file `name`.

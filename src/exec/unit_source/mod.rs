@@ -6,12 +6,14 @@
 //! - `files` finds the files that differ, and that Terragrunt has not copied or generated.
 //! - `record` keeps what the last check has found.
 //! - `decision` has the rules, `comparison` applies them, and `repair` has the remedies.
-//! - `unpinned` has what applies to other sources, too.
+//! - `generated` keeps what `generate` blocks have written, and `unpinned` has the rules for those
+//!   files if the source is not pinned.
 
 mod comparison;
 mod decision;
 mod expected;
 mod files;
+mod generated;
 mod record;
 mod repair;
 mod unpinned;
@@ -31,13 +33,15 @@ use provender_foundation::hcl::MAX_HCL_BYTES;
 use provender_foundation::task::boxed;
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::module::{find_binding_entry, read_module_lock, read_package};
+use provender_settings::environment;
 
 use crate::denied::{admit_source, admit_unit_source};
 use crate::tool_call::{ShimCheck, ToolCall, ToolCommand};
 use crate::working_dir::{LoadedUnit, WorkingDir};
 use comparison::{Occasion, UnitSourceVerifier};
 use expected::{ExpectedSource, Pin, locked_call};
-use unpinned::set_aside_generated;
+use generated::GeneratedFiles;
+use unpinned::UnpinnedDownload;
 
 pub(super) use repair::download_hint;
 
@@ -54,6 +58,18 @@ pub(super) async fn check_unit_source(
 ) -> Result<(), Diagnostic> {
     let LoadedUnit { root: unit, download, .. } = loaded;
     let mode = tool_call.check_mode;
+
+    // Another file than the one that we have read may have any hook, and generate any file. And a hook
+    // may run the tool in another directory than that of the generated files.
+    let is_unread = dir.invocation.terragrunt.is_on("config", context.environment);
+    let blocks = (!is_unread && has_unit_file(&dir.path)).then_some(download);
+
+    // Terragrunt has written these files, even if the run stops below.
+    let generated = &GeneratedFiles::read(downloaded, &dir.path, blocks);
+    if blocks.is_some() {
+        generated.record()?;
+    }
+
     let lock = read_module_lock(unit)?;
     let call = source_call(loaded);
 
@@ -87,22 +103,34 @@ pub(super) async fn check_unit_source(
     // mean that we lack an environment variable, so each error gets that hint.
     let hint = call.is_none().then_some(UNKNOWN_SOURCE_HINT);
     let add_hint = |error: Diagnostic| error.with_hints(hint);
-    // Another file than the one that we have read may have any hook, and generate any file.
-    let is_unread = dir.invocation.terragrunt.is_on("config", context.environment);
+
+    let is_in_hook = context.environment.get(environment::TG_CTX_HOOK_NAME).is_some();
+    let is_after_hook = is_in_hook || download.has_hook_before(tool_call.name.split(' ').next());
     let Some((call, pin)) = find_pin(loaded, call.clone(), lock.as_ref()).map_err(add_hint)? else {
-        // A hook may run the tool in another directory than that of the generated files.
-        if is_unread || !has_unit_file(&dir.path) {
-            return Ok(());
-        }
-        let repair = set_aside_generated(context, loaded, call.as_ref(), downloaded, &dir.path);
-        return Box::pin(repair).await;
+        let unpinned = UnpinnedDownload {
+            context,
+            unit: loaded,
+            call: call.as_ref(),
+            downloaded,
+            module_dir: &dir.path,
+            generated,
+            mode,
+        };
+        return Box::pin(unpinned.set_aside_generated(is_after_hook)).await;
     };
 
     let expected = ExpectedSource { context, unit, downloaded, download, call: &call, pin, mode };
     let hooks = if is_unread { HookScope::Unknown } else { download.hooks };
     let is_init = tool_call.command == ToolCommand::Init;
     let occasion = if is_init { Occasion::Init } else { Occasion::OtherCommand };
-    let verifier = UnitSourceVerifier::new(&expected, Some(&dir.path), hooks, occasion);
+    let verifier = UnitSourceVerifier::new(
+        &expected,
+        Some(&dir.path),
+        generated,
+        hooks,
+        is_after_hook,
+        occasion,
+    );
     Box::pin(verifier.run()).await.map_err(add_hint)
 }
 
@@ -180,7 +208,16 @@ pub async fn verify_unit_source(
     let context = &context.for_root(&unit.dir, context.tool_choice())?;
     let mode = ShimCheck::Full;
     let expected = ExpectedSource { context, unit, downloaded, download, call: &call, pin, mode };
-    let verifier = UnitSourceVerifier::new(&expected, None, download.hooks, Occasion::Verify);
+    let generated = &GeneratedFiles::read(downloaded, &expected.module_dir(), Some(download));
+    let is_after_hook = download.has_hook_before(None);
+    let verifier = UnitSourceVerifier::new(
+        &expected,
+        None,
+        generated,
+        download.hooks,
+        is_after_hook,
+        Occasion::Verify,
+    );
     Box::pin(verifier.verify()).await
 }
 

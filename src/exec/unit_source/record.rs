@@ -35,8 +35,6 @@ pub(super) struct VerificationRecord {
     pub(super) fingerprint: Option<String>,
     /// The files that were written after the download, each with its digest unless it was removed.
     pub(super) edits: BTreeMap<String, Option<String>>,
-    /// The same for the paths that `generate` blocks have named.
-    pub(super) generated: BTreeMap<String, Option<String>>,
 }
 
 impl VerificationRecord {

@@ -2,9 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
-use provender_configuration::{DownloadedSource, SOURCE_VERSION_FILE, saved_backend_type};
+use provender_configuration::{DownloadedSource, SOURCE_VERSION_FILE};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, UserDisplay, shell};
-use provender_foundation::fs::{self, ConfinedPath, DiskError, Durability, WalkLimits};
+use provender_foundation::fs::{self, ConfinedPath, DiskError, Durability};
 use provender_foundation::hcl::MAX_CONFIG_BYTES;
 use provender_packages::context::RunContext;
 
@@ -14,46 +14,19 @@ pub(super) const DEFAULT_DATA_DIR: &str = ".terraform";
 /// The store of Terragrunt 1.1 (CAS) can supply the same wrong files again.
 const STORE_HINT: &str = "if that does not help, also set `TG_NO_CAS=true`";
 
-/// How to get a new download in place of `downloaded`, whose working copy has `data_dir`. Terragrunt
-/// would keep the files `left_over`, unless it deletes the download. Blocks the thread.
-pub(crate) fn download_hint(
-    downloaded: Option<&DownloadedSource>,
-    data_dir: &ConfinedPath,
-    left_over: &[PathBuf],
-) -> Hint {
-    // `--source-update` deletes the whole download. Without its marker, Terragrunt writes over it.
-    let Some(dir) = downloaded.map(|own| &own.dir).filter(|dir| has_local_state(dir, data_dir))
-    else {
-        return format!("run Terragrunt with `--source-update`; {STORE_HINT}").into();
-    };
-
+/// How to let Terragrunt write a new download over `downloaded`. It would keep the files `left_over`.
+///
+/// `--source-update` is no remedy: it deletes the download with its state, and under `run --all` those
+/// of all other units. Terragrunt also deletes a download that it cannot fetch again.
+pub(crate) fn download_hint(downloaded: &DownloadedSource, left_over: &[PathBuf]) -> Hint {
     let files = left_over.iter().map(|file| shell::value(file.display()));
-    let remove =
-        shell::literal("rm -f").append(files).value(dir.join(SOURCE_VERSION_FILE).display());
+    let marker = downloaded.dir.join(SOURCE_VERSION_FILE);
+    let remove = shell::literal("rm -f").append(files).value(marker.display());
+
     format!(
-        "the download holds a local state, so back that up; then run {remove}, and Terragrunt's `init` through `exec`; {STORE_HINT}"
+        "back up any local state in the download, and make sure that the source answers; then run {remove}, and Terragrunt's `init` through `exec`; {STORE_HINT}"
     )
     .into()
-}
-
-fn has_local_state(download: &Path, data_dir: &ConfinedPath) -> bool {
-    // Such a backend may give the state any name.
-    if saved_backend_type(data_dir).as_deref() == Some("local") {
-        return true;
-    }
-
-    let mut entries = fs::walk_unsorted(download, WalkLimits::default());
-    while let Some(entry) = entries.next() {
-        let Ok(entry) = entry else { return true };
-
-        // The file of that name in the data directory has only the settings of the backend.
-        if entry.path() == data_dir.unchecked() || entry.file_name() == ".git" {
-            entries.exclude(&entry);
-        } else if entry.file_name().to_string_lossy().contains(".tfstate") {
-            return true;
-        }
-    }
-    false
 }
 
 /// Moves `files` from `download` to a new directory below `module_dir`, where the tool does not read

@@ -1,113 +1,159 @@
-//! Sets aside the files of removed `generate` blocks, in a download that no package is compared with.
+//! The files of removed `generate` blocks, in a download that no package is compared with. They are set
+//! aside only if a fresh checkout is certain to lack them.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use provender_configuration::lockfile::LOCK_FILE_NAME;
-use provender_configuration::{
-    DownloadedSource, HookScope, STATE_FILE, UnitSource, UnresolvedCall, has_signature,
-};
-use provender_foundation::address::PackageSubdir;
-use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::{self, Durability};
-use provender_foundation::hcl::MAX_HCL_BYTES;
-use provender_packages::context::{FetchRules, RunContext};
-use provender_packages::module::read_package;
+use provender_configuration::{DownloadedSource, UnitSource, UnresolvedCall};
+use provender_foundation::diagnostic::{Diagnostic, with_causes};
+use provender_foundation::fs;
+use provender_foundation::hash::Sha256Digest;
+use provender_packages::context::RunContext;
+use provender_packages::module::read_current_module;
 use provender_packages::report::format_names;
 
+use crate::denied::resolver_for;
+use crate::tool_call::ShimCheck;
+use crate::unit_source::generated::{Doubt, GeneratedFiles};
 use crate::unit_source::repair::{report_leftovers, set_aside};
 use crate::working_dir::LoadedUnit;
 
-/// The digest of each generated file, by its path from the module's directory.
-type GeneratedFiles = BTreeMap<String, String>;
+/// The download of a source that is neither locked nor pinned.
+pub(super) struct UnpinnedDownload<'u> {
+    pub(super) context: &'u RunContext<'u>,
+    pub(super) unit: &'u LoadedUnit,
+    /// Stands for a remote source.
+    pub(super) call: Option<&'u UnresolvedCall>,
+    pub(super) downloaded: &'u DownloadedSource,
+    pub(super) module_dir: &'u Path,
+    pub(super) generated: &'u GeneratedFiles<'u>,
+    pub(super) mode: ShimCheck,
+}
 
-/// Restores the module in `module_dir` where a file is as a block has left it that `unit` no longer
-/// has. `call` stands for a remote source.
-///
-/// Fails if that source is out of reach, or if a hook may have written such a file for this call.
-pub(super) async fn set_aside_generated(
-    context: &RunContext<'_>,
-    unit: &LoadedUnit,
-    call: Option<&UnresolvedCall>,
-    downloaded: &DownloadedSource,
-    module_dir: &Path,
-) -> Result<(), Diagnostic> {
-    let download = &unit.download;
-    let digest = |name: &String| Some(fs::sha256_file(&module_dir.join(name)).ok()?.to_string());
+/// What a fresh download has in the place of a file, apart from what hooks write.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Original {
+    /// What this download has: the same file, or none.
+    Same,
+    /// No file, although this download has one.
+    Missing,
+    /// Another file, or we cannot tell.
+    Other,
+}
 
-    let record = downloaded.record_path("generated");
-    let text = record.checked().ok().and_then(|path| fs::read_capped(path, MAX_HCL_BYTES).ok());
-    let earlier: GeneratedFiles =
-        serde_json::from_slice(&text.unwrap_or_default()).unwrap_or_default();
-
-    let mut generated = earlier.clone();
-    let mut leftovers = Vec::new();
-    // Otherwise a file may still be generated. Without its backend, a plan would have an empty state.
-    if download.hooks != HookScope::Unknown && !download.has_unknown_block {
-        generated.clear();
-        leftovers.extend(earlier.keys().filter(|name| {
-            !download.generated.contains_key(*name)
-                && digest(name).as_ref() == earlier.get(*name)
-                && fs::sha256_file(&unit.root.dir.join(name)).ok().map(|own| own.to_string())
-                    != digest(name)
-        }));
-    }
-
-    // The tool writes the state and the lock file, whoever has created them.
-    let names = download.generated.keys().filter(|name| {
-        !name.contains(STATE_FILE) && *name != LOCK_FILE_NAME && !name.starts_with(['/', '.'])
-    });
-    generated.extend(names.filter_map(|name| Some((name.clone(), digest(name)?))));
-
-    let may_be_of_hook = download.hooks != HookScope::None
-        && leftovers.iter().any(|name| !has_signature(&module_dir.join(name)));
-    let mut backup = None;
-    if !leftovers.is_empty() {
-        backup = restore(context, unit, call, module_dir, &leftovers).await?;
-    }
-
-    if generated != earlier {
-        let text = serde_json::to_vec(&generated).unwrap_or_default();
-        fs::write_atomically(&record, &text, Durability::Unsynced)?;
-    }
-    match backup {
-        Some(backup) => {
-            report_leftovers(context, &backup, &format_names(leftovers), may_be_of_hook)
+impl UnpinnedDownload<'_> {
+    /// Sets aside the files of removed blocks. `is_after_hook` is whether a hook may have written them.
+    ///
+    /// Fails, and changes nothing, unless that is certain to give the download of a fresh checkout.
+    pub(super) async fn set_aside_generated(&self, is_after_hook: bool) -> Result<(), Diagnostic> {
+        // As for any other part that cannot be read, no block counts as removed without the source.
+        let names: Vec<_> = self.generated.removed().collect();
+        if names.is_empty() || matches!(self.unit.source(), Some(UnitSource::Unknown) | None) {
+            return Ok(());
         }
-        None => Ok(()),
+
+        let originals = self.find_originals(&names).await;
+        let pairs = names.into_iter().zip(originals.iter().copied());
+        let left: Vec<_> = pairs
+            .filter(|(_, original)| *original != Original::Same)
+            .map(|(name, _)| name)
+            .collect();
+
+        if !left.is_empty() {
+            if is_after_hook || originals.contains(&Original::Other) {
+                let doubt = if is_after_hook { Doubt::Hook } else { Doubt::Original };
+                return Err(self.generated.stop(&left, doubt, Vec::new()));
+            }
+
+            let files = left.iter().map(|name| (*name, None)).collect();
+            let backup = set_aside(&self.downloaded.dir, self.module_dir, files)?;
+            report_leftovers(self.context, &backup, &format_names(left), false)?;
+        }
+        Ok(self.generated.forget_removed()?)
+    }
+
+    /// The original of each of the files `names`. A source that cannot be read may have any.
+    async fn find_originals(&self, names: &[&str]) -> Vec<Original> {
+        let in_source = |source: Option<&Path>| -> Vec<_> {
+            names.iter().map(|name| self.find_original(name, source)).collect()
+        };
+
+        let call = match (self.unit.source(), self.call) {
+            (Some(UnitSource::None), _) => return in_source(Some(&self.unit.root.dir)),
+            (Some(UnitSource::Local { package, subdir }), _) => {
+                return in_source(Some(&package.join(subdir)));
+            }
+            (_, None) => return in_source(None),
+            (_, Some(call)) => call,
+        };
+
+        let read = async {
+            let resolver = resolver_for(self.context, self.mode == ShimCheck::Full)?;
+            let in_download = |source: &Path| {
+                let is_downloaded = names.iter().all(|name| self.has_files_beside(name, source));
+                in_source(is_downloaded.then_some(source))
+            };
+            Ok(read_current_module(self.context, &resolver, call, in_download).await?)
+        };
+        Box::pin(read).await.unwrap_or_else(|error: Diagnostic| {
+            tracing::info!("cannot read the unit's source: {}", with_causes(&error));
+            in_source(None)
+        })
+    }
+
+    /// `source` is the module's directory in the unit's source, if that is known. Blocks the thread.
+    fn find_original(&self, name: &str, source: Option<&Path>) -> Original {
+        let path = self.downloaded.dir.join(name);
+        let own = self.in_unit(&path).filter(|own| own.symlink_metadata().is_ok());
+        let is_copied = own.is_some() || self.unit.has_local_source();
+        let Some(original) = own.or_else(|| Some(self.in_source(&path, source?))) else {
+            return Original::Other;
+        };
+
+        // Terragrunt does not copy all files of a directory.
+        let may_be_left_out = is_copied
+            && (self.unit.download.excludes_files
+                || name.split('/').any(|part| part.starts_with('.')));
+
+        match (original.try_exists(), digest(&path)) {
+            (Ok(false), None) => Original::Same,
+            (Ok(false), Some(_)) => Original::Missing,
+            (Ok(true), Some(own)) if !may_be_left_out && digest(&original) == Some(own) => {
+                Original::Same
+            }
+            (Ok(true) | Err(_), _) => Original::Other,
+        }
+    }
+
+    /// Whether the download has the files that `source` has beside the file `name`. Otherwise the source
+    /// has changed since, and says nothing about what the block has replaced. Blocks the thread.
+    fn has_files_beside(&self, name: &str, source: &Path) -> bool {
+        let dir = fs::normalize_path(&self.downloaded.dir.join(name).join(".."));
+        let source_dir = self.in_source(&dir, source);
+        let Ok(files) = fs::file_names(&source_dir) else { return !source_dir.exists() };
+
+        files.iter().all(|file| {
+            let path = dir.join(file);
+            let name = fs::to_slash_string(&fs::relative_path(&self.downloaded.dir, &path));
+            let is_replaced = file == LOCK_FILE_NAME
+                || self.generated.contains(&name)
+                || self.in_unit(&path).is_some_and(|own| own.exists());
+            is_replaced || digest(&source_dir.join(file)) == digest(&path)
+        })
+    }
+
+    /// The path in the unit that Terragrunt copies to `path`.
+    fn in_unit(&self, path: &Path) -> Option<PathBuf> {
+        Some(self.unit.root.dir.join(path.strip_prefix(self.module_dir).ok()?))
+    }
+
+    /// The same for the source, whose module is in `source`.
+    fn in_source(&self, path: &Path, source: &Path) -> PathBuf {
+        fs::normalize_path(&source.join(fs::relative_path(self.module_dir, path)))
     }
 }
 
-/// Moves the files `names` away, and puts those of the unit or its source in their place. Returns where
-/// they are now; `None` if the source is unknown.
-async fn restore(
-    context: &RunContext<'_>,
-    unit: &LoadedUnit,
-    call: Option<&UnresolvedCall>,
-    module_dir: &Path,
-    names: &[&String],
-) -> Result<Option<PathBuf>, Diagnostic> {
-    let from = |source: &Path| {
-        let files = names.iter().map(|name| {
-            let original = [&unit.root.dir, source]
-                .map(|dir| dir.join(name))
-                .into_iter()
-                .find(|file| file.is_file());
-            (name.as_str(), original)
-        });
-        set_aside(module_dir, module_dir, files.collect())
-    };
-
-    let backup = match (unit.source(), call) {
-        (Some(UnitSource::None), _) => from(&unit.root.dir),
-        (Some(UnitSource::Local { package, subdir }), _) => from(&package.join(subdir)),
-        (_, Some(call)) => {
-            let subdir = call.source.directory().unwrap_or_else(|_| PackageSubdir::root());
-            let clients = context.clients(FetchRules::INSTALL)?;
-            let read = async |package: &Path| from(&subdir.to_path(package));
-            read_package(context, &clients.modules, call, None, read).await?
-        }
-        (_, None) => return Ok(None),
-    };
-    Ok(Some(backup?))
+/// `None` if `path` is no readable file.
+fn digest(path: &Path) -> Option<Sha256Digest> {
+    fs::sha256_file(&fs::real_path(path).ok()?).ok()
 }

@@ -29,7 +29,7 @@ pub use fetch::cached_fetcher::{CachedModuleFetcher, FetchedModulePackage, check
 pub use fetch::package_source::ModulePackageSource;
 pub use fetch::scratch_dir::ScratchDir;
 pub use install::by_address::{InstallModuleRequest, copy_module, install_module};
-pub use install::changes::{ModuleChanges, read_package};
+pub use install::changes::{ModuleChanges, read_current_module, read_package};
 pub use install::check::ModuleDrift;
 pub use install::decision::ChangedFiles;
 pub use install::findings::ModuleVerification;

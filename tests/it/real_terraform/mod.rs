@@ -59,6 +59,8 @@ mod ssh_sources;
 #[cfg(unix)]
 mod terragrunt;
 #[cfg(target_os = "linux")]
+mod terragrunt_branches;
+#[cfg(target_os = "linux")]
 mod terragrunt_command_lines;
 #[cfg(unix)]
 mod terragrunt_downloads;

@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, UNIX_EPOCH};
 
 use provender_test_support::archive::{ArchiveEntry, zip};
@@ -109,6 +109,19 @@ impl Live {
         let terragrunt = self.terragrunt.to_str().unwrap();
         let start = ["exec", "--", terragrunt, "run", "--working-dir", dir];
         self.base.context.run(start.into_iter().chain(arguments.split(' ')))
+    }
+
+    /// Runs the `rm` command in the hint of `stopped`, and then `init` in the unit `dir`.
+    pub(super) fn follow_download_hint(&self, dir: &str, stopped: &Outcome) -> Outcome {
+        let context = &self.base.context;
+        let command = stopped.stderr.split('`').find(|text| text.starts_with("rm -f "));
+        let command = command.unwrap_or_else(|| panic!("no hint to follow: {stopped}"));
+
+        let command = command.replace("[TEMP]/", &context.path("").display().to_string());
+        context
+            .run_program(Path::new("/bin/sh"), ["-c", &format!("/bin/{command}")])
+            .expect_code(0);
+        self.exec(dir, "-- init")
     }
 
     /// Whether Terragrunt says that it is 1.2 or newer. Some builds name no version.
@@ -261,7 +274,9 @@ fn archive_is_compared_without_the_files_that_terragrunt_and_hooks_write() {
 
 #[track_caller]
 fn assert_advises_a_new_download(outcome: &Outcome) {
-    for advice in ["`--source-update`", "also set `TG_NO_CAS=true`"] {
+    for advice in
+        ["hint: back up any local state", "the source answers", "also set `TG_NO_CAS=true`"]
+    {
         assert!(outcome.stderr.contains(advice), "{outcome}");
     }
 }

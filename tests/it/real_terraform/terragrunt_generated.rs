@@ -2,7 +2,8 @@
 
 use std::fs;
 
-use provender_test_support::Outcome;
+use provender_test_support::repository::git;
+use provender_test_support::{Outcome, Reply};
 
 use super::terragrunt::unit;
 use super::terragrunt_gate::exec;
@@ -56,31 +57,97 @@ fn file_of_a_removed_block_is_set_aside_and_that_of_the_source_comes_back() {
     }
 }
 
+/// Plans the unit in `dir`, which has no lock file.
+fn plan_unlocked(origins: &Origins, dir: &str, text: &str) -> Outcome {
+    origins.context().write(&format!("{dir}/terragrunt.hcl"), text);
+    exec(origins, &format!("-- terragrunt plan --working-dir {dir}"))
+}
+
+#[track_caller]
+fn assert_plans_the_source(outcome: Outcome) {
+    let outcome = outcome.expect_code(0);
+    assert!(outcome.stdout.contains("from-") && !outcome.stdout.contains("of-branch"), "{outcome}");
+}
+
+#[track_caller]
+fn assert_stops_for(outcome: &Outcome, file: &str) {
+    let message = format!("block once wrote `{file}`");
+    assert!(outcome.code != 0 && outcome.stderr.contains(&message), "{outcome}");
+}
+
 #[test]
-fn file_of_a_removed_block_is_set_aside_without_a_pinned_source() {
+fn unpinned_source_gets_no_file_back() {
     let Some(origins) = Origins::new() else { return };
     origins.context().write("modules/app/main.tf", module("from-v1"));
 
-    for (dir, source, path) in [
-        ("local", "../modules/app".to_owned(), "more.tf"),
-        ("local-replaced", "../modules/app".to_owned(), "main.tf"),
-        ("tag", origins.git_source("v1"), "more.tf"),
-        ("tag-replaced", origins.git_source("v1"), "main.tf"),
-    ] {
-        let plan = |blocks: &str| {
-            origins.context().write(&format!("{dir}/terragrunt.hcl"), unit(&source, "") + blocks);
-            exec(&origins, &format!("-- terragrunt plan --working-dir {dir}")).expect_code(0)
-        };
+    for (dir, source) in
+        [("local", "../modules//app".to_owned()), ("tag", origins.git_source("v1"))]
+    {
+        let plan = |blocks: &str| plan_unlocked(&origins, dir, &(unit(&source, "") + blocks));
+        plan(&generate("more.tf", "")).expect_code(0);
+        assert_plans_the_source(plan(""));
 
-        for _ in 0..2 {
-            assert!(plan(&generate(path, "")).stdout.contains("of-branch"), "{dir}");
-        }
-        let outcome = plan("");
-        assert!(
-            outcome.stdout.contains("from-v1") && !outcome.stdout.contains("of-branch"),
-            "{dir}: {outcome}"
-        );
+        plan(&generate("main.tf", "")).expect_code(0);
+        let stopped = plan("");
+        assert_stops_for(&stopped, "app/main.tf");
+        let file = origins.live.copied_file(dir, "app/main.tf");
+        assert!(origins.context().read(&file).contains("of-branch"));
+
+        origins.live.follow_download_hint(dir, &stopped).expect_code(0);
+        assert_plans_the_source(plan(""));
+
+        // This block has left the source's own file alone.
+        plan(&generate("main.tf", "").replace("overwrite", "skip")).expect_code(0);
+        assert_plans_the_source(plan(""));
     }
+}
+
+#[test]
+fn source_that_is_down_or_has_moved_is_a_doubt() {
+    let Some(origins) = Origins::new() else { return };
+    let plan = |dir, reference, blocks: &str| {
+        plan_unlocked(&origins, dir, &(unit(&origins.git_source(reference), "") + blocks))
+    };
+    plan("moved", "main", &generate("main.tf", "")).expect_code(0);
+    plan("down", "v1", &generate("more.tf", "")).expect_code(0);
+
+    git(&origins.modules.work, &["mv", "app/main.tf", "app/renamed.tf"]);
+    origins.modules.commit([], "v2");
+    assert_stops_for(&plan("moved", "main", ""), "app/main.tf");
+
+    origins.git_host.intercept(|_| Some(Reply::status(403)));
+    assert_stops_for(&plan("down", "v1", ""), "app/more.tf");
+}
+
+#[test]
+fn block_or_hook_that_depends_on_a_variable_keeps_its_file() {
+    let Some(origins) = Origins::new() else { return };
+    let variables = "  extra_arguments \"a\" {\n    commands = [\"plan\"]\n    env_vars = { ROLE = \"ci\" }\n  }\n";
+
+    for (dir, block) in [
+        ("disable", generate("more.tf", "  disable = get_env(\"ROLE\", \"\") != \"\"\n")),
+        ("path", generate("more${get_env(\"ROLE\", \"\")}.tf", "")),
+    ] {
+        let outcome = plan(&origins, dir, variables, &block).expect_code(0);
+        assert!(outcome.stdout.contains("of-branch"), "{outcome}");
+    }
+
+    let hook = "  before_hook \"h\" {\n    commands = [\"plan\", \"init\"]\n    execute = [\"date\"]\n    if = get_env(\"ROLE\", \"\") == \"\"\n  }\n";
+    plan(&origins, "hook", "", &generate("more.tf", "")).expect_code(0);
+    let hooks = variables.replace("[\"plan\"]", "[\"plan\", \"init\"]") + hook;
+    assert_stops_for(&plan(&origins, "hook", &hooks, ""), "app/more.tf");
+}
+
+#[test]
+fn locked_run_knows_the_blocks_of_an_unlocked_one() {
+    let Some(origins) = Origins::new() else { return };
+    origins.modules.commit([("README", "")], "v2");
+    plan(&origins, "app", "", "").expect_code(0);
+
+    let branch = unit(&origins.git_source("v2"), "") + &generate("more.tf", "");
+    plan_unlocked(&origins, "app", &branch).expect_code(0);
+
+    assert_plans_the_source(plan(&origins, "app", "", ""));
 }
 
 #[test]
@@ -114,10 +181,14 @@ fn no_plan_lacks_a_file_that_a_hook_writes_in_place_of_a_block() {
     origins.context().write("app/more.tpl", module("of-hook").replace("origin", "more"));
     plan(&origins, "app", hook, &generate("more.tf", "")).expect_code(0);
 
-    // Terragrunt 1.0 runs `init` again, which sets the file aside before the hook writes its own.
+    // If Terragrunt runs `init` again, that sets the file aside before the hook writes its own.
     let second = plan(&origins, "app", hook, "");
-    assert!(second.stderr.contains("provender/changed"), "{second}");
-    assert!(second.stdout.contains("of-hook") || !second.stdout.contains("from-v1"), "{second}");
+    if second.code == 0 {
+        assert!(second.stdout.contains("of-hook"), "{second}");
+    } else {
+        assert_stops_for(&second, "app/more.tf");
+        origins.live.follow_download_hint("app", &second).expect_code(0);
+    }
 
     assert!(plan(&origins, "app", hook, "").expect_code(0).stdout.contains("of-hook"));
 }

@@ -223,6 +223,23 @@ pub async fn read_package<T>(
     Ok(read(&package.downloaded.root_dir).await)
 }
 
+/// Like [`read_package`], for the module's directory in the current package of `call`. A registry may
+/// add to the directory that the call names.
+pub async fn read_current_module<T>(
+    context: &RunContext<'_>,
+    resolver: &ModuleResolver,
+    call: &UnresolvedCall,
+    read: impl FnOnce(&Path) -> T,
+) -> Result<T, ModuleInstallError> {
+    let cache = context.writable_cache();
+    let fetcher = CachedModuleFetcher::for_install(resolver, cache.as_ref());
+    let scratch = ScratchDir::new(&context.temp_dir());
+
+    let package = Box::pin(fetch_package(&fetcher, &scratch, call, None)).await?;
+    let root = &package.downloaded.root_dir;
+    Ok(read(&package.subdir.clone().locate(root).await?.to_path(root)))
+}
+
 /// Takes the current package of the source if none is `locked`.
 pub(super) async fn fetch_package(
     fetcher: &CachedModuleFetcher<'_>,

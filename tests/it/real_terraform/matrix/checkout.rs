@@ -141,19 +141,19 @@ impl MatrixCheckout {
         if self.runner == Runner::Install {
             return self.run("provender install --locked");
         }
-        self.run(&format!("{EXEC} {}", self.tool_command("", "init")))
+        self.run(&format!("{EXEC} {}", self.tool_command("init")))
     }
 
     /// Runs `init -upgrade` without `provender`.
     pub(super) fn plain_upgrade(&mut self) -> Outcome {
-        self.run(&self.tool_command("", "init -upgrade"))
+        self.run(&self.tool_command("init -upgrade"))
     }
 
     /// Runs the runner's commands up to `apply`, or until one fails. Returns the outcome of the last
     /// one, with the standard error of all.
-    pub(super) fn apply(&mut self, terragrunt_options: &str) -> Outcome {
-        let init = self.tool_command("", "init");
-        let apply = self.tool_command(terragrunt_options, APPLY);
+    pub(super) fn apply(&mut self) -> Outcome {
+        let init = self.tool_command("init");
+        let apply = self.tool_command(APPLY);
         let lines = match self.runner {
             Runner::Install => vec!["provender install --locked".to_owned(), init, apply],
             Runner::Exec if !self.working_dir().join("modules/a").exists() => {
@@ -173,11 +173,11 @@ impl MatrixCheckout {
         all
     }
 
-    fn tool_command(&self, terragrunt_options: &str, arguments: &str) -> String {
+    fn tool_command(&self, arguments: &str) -> String {
         let program = match self.runner {
-            Runner::Install | Runner::Exec => self.tool.to_owned(),
-            Runner::Unit { .. } => format!("terragrunt run {terragrunt_options} --"),
-            Runner::Stack => format!("terragrunt stack run {terragrunt_options} --"),
+            Runner::Install | Runner::Exec => self.tool,
+            Runner::Unit { .. } => "terragrunt run --",
+            Runner::Stack => "terragrunt stack run --",
         };
         format!("{program} {arguments} -no-color")
     }
@@ -188,6 +188,7 @@ impl MatrixCheckout {
         let mut words = line.split_whitespace().map(|word| word.trim_matches('\''));
         let program = match words.next().unwrap() {
             "provender" => self.context.binary.clone(),
+            "rm" => PathBuf::from("/bin/rm"),
             name => self.context.path("bin").join(name),
         };
         let outcome = self.context.run_program(&program, words.map(|word| self.real_path(word)));

@@ -8,8 +8,8 @@ use super::checkout::MatrixCheckout;
 enum Remedy {
     /// A command line of `provender`.
     Command(String),
-    /// The same command with Terragrunt's `--source-update`.
-    SourceUpdate,
+    /// An `rm` command, after which `init` writes over the download.
+    Remove(String),
     /// The tool's own advice after a source has changed.
     Init,
 }
@@ -19,8 +19,8 @@ enum Remedy {
 /// Fails if a repeated command succeeds, if a hint's command fails, or if no untried hint is left.
 /// Only a hint that starts with "if" may leave the same error.
 pub(super) fn apply_with_repairs(checkout: &mut MatrixCheckout) -> Result<Outcome, String> {
-    let mut outcome = apply_once(checkout, "")?;
-    if outcome.code != 0 && apply_once(checkout, "")?.code == 0 {
+    let mut outcome = apply_once(checkout)?;
+    if outcome.code != 0 && apply_once(checkout)?.code == 0 {
         return Err("the failed command succeeds when it is repeated".to_owned());
     }
 
@@ -46,12 +46,9 @@ pub(super) fn apply_with_repairs(checkout: &mut MatrixCheckout) -> Result<Outcom
 }
 
 /// Applies once. Fails if that changes the module lock, or reports a failure after applying.
-pub(super) fn apply_once(
-    checkout: &mut MatrixCheckout,
-    terragrunt_options: &str,
-) -> Result<Outcome, String> {
+pub(super) fn apply_once(checkout: &mut MatrixCheckout) -> Result<Outcome, String> {
     let lock = checkout.module_lock();
-    let outcome = checkout.apply(terragrunt_options);
+    let outcome = checkout.apply();
 
     if checkout.module_lock() != lock {
         return Err("the run has changed the module lock".to_owned());
@@ -65,7 +62,13 @@ pub(super) fn apply_once(
 /// Uses `remedy`, and applies again.
 fn follow(checkout: &mut MatrixCheckout, remedy: &Remedy) -> Result<Outcome, String> {
     let outcome = match remedy {
-        Remedy::SourceUpdate => return apply_once(checkout, "--source-update"),
+        Remedy::Remove(line) => {
+            checkout.run(line).expect_code(0);
+
+            // That may show the next error, which the apply repeats.
+            checkout.init();
+            return apply_once(checkout);
+        }
         Remedy::Command(line) => checkout.run(line),
         Remedy::Init => checkout.init(),
     };
@@ -73,7 +76,7 @@ fn follow(checkout: &mut MatrixCheckout, remedy: &Remedy) -> Result<Outcome, Str
     if outcome.code != 0 {
         return Err(format!("the hint fails: {remedy:?}"));
     }
-    apply_once(checkout, "")
+    apply_once(checkout)
 }
 
 fn parse_remedy(line: &str) -> Option<Remedy> {
@@ -83,7 +86,7 @@ fn parse_remedy(line: &str) -> Option<Remedy> {
 
     let pieces: Vec<_> = line.strip_prefix("hint: ")?.split('`').collect();
     (1..pieces.len()).step_by(2).find_map(|literal| match pieces[literal..] {
-        ["--source-update", ..] => Some(Remedy::SourceUpdate),
+        [command, ..] if command.starts_with("rm -f ") => Some(Remedy::Remove(command.to_owned())),
         [command, " in ", dir, ..] if command.starts_with("provender ") => {
             Some(Remedy::Command(format!("{command} -C {dir}")))
         }

@@ -83,7 +83,7 @@ impl<'s> Scenario<'s> {
 
         // Naming a file once is not enough.
         if names_data_file(&outcome) {
-            let repeated = require_success(apply_once(&mut self.checkout, "")?)?;
+            let repeated = require_success(apply_once(&mut self.checkout)?)?;
             self.compare_marks(&repeated)?;
         }
         Ok(())
@@ -91,7 +91,7 @@ impl<'s> Scenario<'s> {
 
     fn check_quiet(&mut self) -> Result<(), String> {
         for run in ["first", "second"] {
-            let outcome = require_success(apply_once(&mut self.checkout, "")?)?;
+            let outcome = require_success(apply_once(&mut self.checkout)?)?;
             self.compare_marks(&outcome)?;
 
             let noise = ["warning:", "note:", "hint:", "error:", DATA_FILE];
@@ -105,7 +105,7 @@ impl<'s> Scenario<'s> {
 
     fn check_rewritten_file(&mut self) -> Result<(), String> {
         // Only a provider can write during a plan, so the test writes in its place.
-        let outcome = require_success(apply_once(&mut self.checkout, "")?)?;
+        let outcome = require_success(apply_once(&mut self.checkout)?)?;
         for module in self.applied(&outcome)? {
             // The files from Terragrunt's store are read-only.
             let file = self.checkout.real_path(module.dir).join(DATA_FILE);
@@ -116,7 +116,7 @@ impl<'s> Scenario<'s> {
         }
 
         for run in ["first", "second"] {
-            let outcome = require_success(apply_once(&mut self.checkout, "")?)?;
+            let outcome = require_success(apply_once(&mut self.checkout)?)?;
             if let Some(module) =
                 self.applied(&outcome)?.iter().find(|module| module.data != REBUILT)
             {
