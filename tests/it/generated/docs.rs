@@ -56,7 +56,6 @@ const FOREIGN_OPTIONS: &[&str] = &[
     "--source",
     "--source-map",
     "--source-update",
-    "--terragrunt-source-update",
     "--release",
     "--target",
     "--test",
