@@ -4,7 +4,7 @@
 //! the release before, as in any other run.
 
 use provender_foundation::address::RefKind;
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, Suggestion, hint};
 use provender_foundation::hash::PackageIdentity;
 use provender_protocols::git::GitSource;
 
@@ -84,7 +84,11 @@ impl<'r> CommitLookup<'r> {
         } else {
             "an upgrade and a new lock entry need the host"
         };
-        let hint = format!("{rule}; try again later, or take the cached commit with `--offline`");
-        error.hint_first(hint).into()
+        let remedy = hint!(
+            "try again later, or take the cached commit: run ",
+            Suggestion::InstallModules,
+            " with `--offline`"
+        );
+        error.hint_first(hint!("{rule}").and(remedy)).into()
     }
 }
