@@ -373,12 +373,24 @@ pub(super) fn note_possible_roots(context: &RunContext<'_>, discovered: &Discove
 
 /// Names the skipped libraries that may be root modules, also for the commands that write lock files.
 fn note_uncertain_libraries(context: &RunContext<'_>, discovered: &DiscoveredRootModules) {
-    let names = quote_skipped(context, &discovered.uncertain_libraries);
-    if !names.is_empty() {
-        context.note(&format!(
-            "note: skipped {} for lack of a backend or lock file; pass `--root DIR` for a root module, or `--exclude DIR` for a library",
-            names.join(", ")
-        ));
+    let is_linked = |name: &String| {
+        let mut directories = discovered.directories.iter();
+        directories.any(|dir| dir.name == *name && matches!(dir.role, DirectoryRole::Linked(_)))
+    };
+    let (linked, unmarked): (Vec<_>, Vec<_>) =
+        discovered.uncertain_libraries.iter().cloned().partition(is_linked);
+
+    for (names, reason) in [
+        (unmarked, " for lack of a backend or lock file"),
+        (linked, ", whose files are all linked into other directories"),
+    ] {
+        let names = quote_skipped(context, &names);
+        if !names.is_empty() {
+            context.note(&format!(
+                "note: skipped {}{reason}; pass `--root DIR` for a root module, or `--exclude DIR` for a library",
+                names.join(", ")
+            ));
+        }
     }
 }
 

@@ -82,7 +82,10 @@ fn directory_of_linked_files_is_named_but_is_no_root_module() {
     assert!(is_locked(&fixture, "dev") && !is_locked(&fixture, "shared"));
 
     let outcome = run_line(&fixture, "check --recursive").expect_code(0);
-    assert!(outcome.stderr.contains("note: skipped `shared`"), "{outcome}");
+    assert!(
+        outcome.stderr.contains("note: skipped `shared`, whose files are all linked"),
+        "{outcome}"
+    );
 
     run_line(&fixture, "lock --root shared").expect_code(0);
     assert!(is_locked(&fixture, "shared"));

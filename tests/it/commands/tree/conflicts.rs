@@ -87,7 +87,9 @@ fn conflict_is_not_cut_from_a_long_list() {
     let fixture = Fixture::standard();
     let lower_bounds: Vec<_> = (1..12).map(|minor| format!(">= 0.{minor}")).collect();
     let mut constraints: Vec<_> = lower_bounds.iter().map(String::as_str).collect();
-    constraints.extend([">= 2.0", "< 2.0"]);
+    // The modules with these numbers come last, since names are sorted as text.
+    constraints.insert(8, ">= 2.0");
+    constraints.insert(9, "< 2.0");
     write_root(&fixture, "a", &constraints);
 
     let outcome = run_line(&fixture, "lock -C a");
