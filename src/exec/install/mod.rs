@@ -316,7 +316,7 @@ impl<'a> CallInstaller<'a> {
                 return Ok(self.with_audit(step));
             }
         };
-        let resolver = context.clients(FetchRules::INSTALL)?.modules;
+        let resolver = context.clients(FetchRules::INSTALL_DESPITE_OUTAGE)?.modules;
         let copied =
             copy_module(&resolver, context.writable_cache().as_ref(), &source, &dir.path).await;
         copied.with_context(|| format!("cannot copy module `{}`", source.redacted()))?;
