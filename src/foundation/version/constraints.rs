@@ -87,7 +87,8 @@ impl VersionConstraints {
     /// Whether any version above `version` is allowed, published or not.
     pub fn allows_newer_than(&self, version: &Version) -> bool {
         let candidates = self.lowest_candidates(version);
-        self.matching(&candidates, Prereleases::ExactOnly).any(|allowed| allowed > version)
+        self.matching(&candidates, Prereleases::ExactOnly)
+            .any(|allowed| allowed.is_newer_than(version))
     }
 
     /// Whether the terms exclude each other, whatever is published.

@@ -8,6 +8,7 @@
 
 mod constraint;
 mod constraints;
+mod label;
 mod latest;
 mod module_constraints;
 mod module_version;

@@ -11,6 +11,7 @@ use std::str::FromStr;
 
 use crate::diagnostic::ParseError;
 use crate::macros::{deserialize_from_string, serialize_as_string};
+use crate::version::label;
 
 /// The minimum count of numbers in the normal form.
 const MIN_SEGMENTS: usize = 3;
@@ -81,28 +82,18 @@ impl ModuleVersion {
             .unwrap_or(Ordering::Equal)
     }
 
-    /// A total order for sorting, which follows precedence. The tools' own comparison cannot sort,
-    /// because three prereleases or versions with different counts of numbers can form a cycle.
+    /// A total order, which tells a newer version from an older one. It follows precedence, except
+    /// that `rc10` comes after `rc9`. The tools' own comparison cannot sort, because three
+    /// prereleases or versions with different counts of numbers can form a cycle.
     pub fn total_cmp(&self, other: &Self) -> Ordering {
-        let releases_are_higher = other.is_prerelease().cmp(&self.is_prerelease());
         let numbers = trim_trailing_zeros(&self.numbers).cmp(trim_trailing_zeros(&other.numbers));
-        numbers
-            .then(releases_are_higher)
-            .then_with(|| prerelease_sort_keys(&self.pre).cmp(prerelease_sort_keys(&other.pre)))
+        numbers.then_with(|| label::compare(&self.pre, &other.pre))
     }
 }
 
 fn trim_trailing_zeros(numbers: &[u64]) -> &[u64] {
     let last = numbers.iter().rposition(|number| *number != 0);
     &numbers[..last.map_or(0, |last| last + 1)]
-}
-
-/// The parts of a prerelease. Numbers are lower than words.
-fn prerelease_sort_keys(pre: &str) -> impl Iterator<Item = impl Ord + '_> {
-    pre.split('.').map(|part| {
-        let number = part.parse::<i64>();
-        (number.is_err(), number.ok(), part)
-    })
 }
 
 impl FromStr for ModuleVersion {

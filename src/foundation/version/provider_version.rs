@@ -8,8 +8,8 @@ use semver::{BuildMetadata, Prerelease};
 
 use crate::diagnostic::ParseError;
 use crate::macros::{deserialize_from_string, serialize_as_string};
-use crate::version::scan;
 use crate::version::scan::{ScanError, compare_prereleases};
+use crate::version::{label, scan};
 
 /// A provider version: a semantic version that is parsed and ordered as in the tools.
 ///
@@ -83,6 +83,14 @@ impl Version {
         self.numbers()
             .cmp(&other.numbers())
             .then_with(|| compare_prereleases(self.pre(), other.pre()))
+    }
+
+    /// Whether a move from `other` to this version is an upgrade. Unlike in the tools' order, `rc10`
+    /// is newer than `rc9`.
+    pub fn is_newer_than(&self, other: &Self) -> bool {
+        let order = self.numbers().cmp(&other.numbers());
+        let order = order.then_with(|| label::compare(self.pre(), other.pre()));
+        order.then_with(|| self.cmp(other)).is_gt()
     }
 
     pub(super) fn numbers(&self) -> [u64; 3] {

@@ -290,7 +290,7 @@ impl<'t> ModuleTree<'t> {
 
         let constraints = job.call.constraints.clone().unwrap_or_default();
         let newest = constraints.select(&available, prerelease_syntax(self.root.tool))?;
-        newest.cmp_precedence(installed).is_gt().then(|| newest.clone())
+        newest.total_cmp(installed).is_gt().then(|| newest.clone())
     }
 
     /// Fails if `job` has selected a version below a locked one that could stay.
@@ -310,7 +310,7 @@ impl<'t> ModuleTree<'t> {
         let (Some(locked), Some(selected)) = (&previous.version, &job.version) else {
             return Ok(());
         };
-        if selected.cmp_precedence(locked).is_ge() {
+        if selected.total_cmp(locked).is_ge() {
             return Ok(());
         }
 

@@ -355,7 +355,7 @@ impl VersionQuery<'_> {
         let selected = self.select(available).await?;
 
         let Some(locked) = self.previous else { return Ok(selected) };
-        if selected >= *locked || self.policy == RejectedVersions::RaiseOrLower {
+        if !locked.is_newer_than(&selected) || self.policy == RejectedVersions::RaiseOrLower {
             return Ok(selected);
         }
 
@@ -400,7 +400,9 @@ impl VersionQuery<'_> {
 
         let version = candidates.select_newest(constraints).await?;
         match self.rejected {
-            Some(rejected) if version < *rejected && self.policy == RejectedVersions::Raise => {
+            Some(rejected)
+                if rejected.is_newer_than(&version) && self.policy == RejectedVersions::Raise =>
+            {
                 Err(downgrade_error(addr, constraints, rejected, &version))
             }
             // This comes after the selection, so that one run names all that a mirror lacks.

@@ -26,8 +26,8 @@ pub(super) fn lower_minimums(text: &str, target: &ModuleVersion) -> String {
     let lower = |term: &str| {
         let (operator, number, written) = split_term(term)?;
         let excludes = match operator {
-            ">=" => target.total_cmp(&written).is_lt(),
-            ">" => target.total_cmp(&written).is_le(),
+            ">=" => target.cmp_precedence(&written).is_lt(),
+            ">" => target.cmp_precedence(&written).is_le(),
             _ => false,
         };
         excludes.then(|| term.replacen(operator, ">=", 1).replacen(number, &target.to_string(), 1))

@@ -89,6 +89,8 @@ async fn list_releases(root: &ConfiguredRoot<'_>, package: &DependencyAddr) -> R
                 releases
                     .push(DependencyRelease { deprecation: entry.deprecation.clone(), ..release });
             }
+            // The list has the tools' order, in which `rc9` follows `rc10`.
+            releases.sort_by(|one, other| other.version.total_cmp(&one.version));
             unlisted.extend(listed.unlisted.keys().map(DependencyRelease::from_provider));
         }
         DependencyAddr::Module(addr) => {

@@ -25,7 +25,7 @@ impl Entry for Arc<ProviderLock> {
     }
 
     fn is_newer_than(&self, other: &Self) -> bool {
-        self.version > other.version
+        self.version.is_newer_than(&other.version)
     }
 
     fn pins(&self, other: &Self) -> [String; 2] {

@@ -488,8 +488,12 @@ impl<'m> RootMerge<'m> {
             return Ok(is_denied);
         }
 
-        let may_move = other > chosen
-            || self.provider_stages.base.get(addr).is_some_and(|base| base.version > *other)
+        let may_move = other.is_newer_than(chosen)
+            || self
+                .provider_stages
+                .base
+                .get(addr)
+                .is_some_and(|base| base.version.is_newer_than(other))
             || request.rejected_versions == RejectedVersions::RaiseOrLower;
         if !may_move && !request.is_upgrade && constraints.allows_newer_than(chosen) {
             return Err(downgrade_error(addr, constraints, chosen, other));

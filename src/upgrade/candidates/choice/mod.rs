@@ -112,7 +112,10 @@ impl UpgradeChoice {
         let DependencyId::Provider(addr) = &dependency.id else { return None };
         let locked = dependency.locked.as_ref()?.provider_version()?;
         let selected = self.release.as_ref()?.provider_version()?;
-        if dependency.is_selected() || dependency.mode.allows_downgrade || selected >= locked {
+        if dependency.is_selected()
+            || dependency.mode.allows_downgrade
+            || !locked.is_newer_than(selected)
+        {
             return None;
         }
 
