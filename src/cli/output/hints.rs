@@ -328,6 +328,7 @@ fn changes_valid_locks(suggestion: &Suggestion) -> bool {
         return matches!(
             suggestion,
             Suggestion::Upgrade(_)
+                | Suggestion::Downgrade(_)
                 | Suggestion::ReinstallModules
                 | Suggestion::LockFromMirror { .. }
         );
@@ -352,6 +353,9 @@ fn spell(suggestion: &Suggestion) -> (&'static str, Vec<ShellWords>) {
         }
         Suggestion::Upgrade(None) | Suggestion::ApplyUpgrades => ("upgrade", vec![]),
         Suggestion::Upgrade(Some(package)) => ("upgrade", vec![shell::value(package)]),
+        Suggestion::Downgrade(release) => {
+            ("upgrade", vec![shell::value(release), shell::literal("--allow-downgrade")])
+        }
         Suggestion::UpgradeDenied { crosses_major, allows_downgrade } => {
             let mut words = vec![shell::literal("--denied")];
             words.extend(crosses_major.then(|| shell::literal("--major")));

@@ -26,6 +26,8 @@ pub enum Suggestion {
     InstallMissing,
     /// Upgrade one package, or all packages.
     Upgrade(Option<String>),
+    /// Go back to an older version, which is named as `ADDRESS@VERSION`.
+    Downgrade(String),
     /// Leave the denied releases.
     UpgradeDenied {
         crosses_major: bool,

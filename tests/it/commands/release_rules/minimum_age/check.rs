@@ -68,3 +68,35 @@ fn check_goes_by_the_date_of_a_module_only_if_its_registry_states_it() {
         run_line(&fixture, "check --mirror mirror --offline").expect_code(expected);
     }
 }
+
+#[test]
+fn hint_of_check_leads_back_to_the_older_release() {
+    for constraint in ["1.1.0", "~> 1.0", ">= 1.1"] {
+        let fixture = registry_with_remote_module();
+        let net = ProviderSpec::new("acme/net").version("1.0.0").age(Duration::from_hours(1000));
+        fixture.registry.publish(&net.version("1.1.0").age(Duration::from_hours(1)));
+        publish_module_releases(&fixture, "far", &[("1.0.0", ""), ("1.1.0", "")]);
+        let versions = json!([
+            { "version": "1.0.0", "discovered": "2020-01-01T00:00:00Z" },
+            { "version": "1.1.0", "discovered": Timestamp::now() },
+        ]);
+        let list = Reply::json(&json!({ "modules": [{ "versions": versions }] }));
+        fixture.registry.route("/v1/modules/acme/far/any/versions", list);
+
+        fixture.root([("acme/net", constraint)]);
+        fixture
+            .cx
+            .write("far.tf", versioned_call("far", &format!("{HOST}/acme/far/any"), constraint));
+        run_line(&fixture, "lock").expect_code(0);
+        fixture.cx.write("provender.hcl", WEEK);
+
+        let failure = run_line(&fixture, "check").expect_code(exit_code::NOT_FOUND);
+        for release in [format!("{HOST}/acme/net@1.0.0"), "module.far@1.0.0".to_owned()] {
+            let line = format!("upgrade --recursive {release} --allow-downgrade");
+            assert!(failure.stderr.contains(&line), "{failure}");
+            run_line(&fixture, &line).expect_code(0);
+        }
+
+        run_line(&fixture, "check").expect_code(0);
+    }
+}
