@@ -267,7 +267,8 @@ pub(crate) enum Command {
     ///
     /// If the new revision is checked out, names what each changed module breaks in your calls, as
     /// `upgrade` does. For that, it takes both versions from the cache, or downloads them. Without a
-    /// changed module, it needs no network.
+    /// changed module, it needs no network. A changed call that it cannot compare, for example because
+    /// the module lock is out of date, is named as "not compared".
     ///
     /// A difference is not a failure: the exit code is 0 unless a lock file cannot be read.
     #[command(arg = third_format(Format::Markdown))]

@@ -40,7 +40,7 @@ pub use discovery::{
     ClassifiedDirectory, DirectoryRole, DiscoveredRootModule, DiscoveredRootModules, GitStatus,
     RootModuleSearch, RootModuleSearchError, find_root_modules, stale_stacks_error,
 };
-pub use eval::{AttributeChanges, EvalError, ModuleInputs, TypeChange, ValueRestriction};
+pub use eval::{EvalError, ModuleInputs, TypeChange, ValueChanges, ValueRestriction};
 pub use init_args::{
     ParsedFlags, ToolFlag, VariableArg, has_read_only_lock_file, is_false, parse_flags,
     plugin_dirs, split_words, test_dir_arg,

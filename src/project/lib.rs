@@ -34,7 +34,8 @@ pub use diff::{DiffChanges, DiffReport, diff};
 pub use explain::{ExplainReport, HostReport, explain_provider};
 pub use hash_owners::{COMMON_PLATFORMS, HashOwners, ReleaseVerdict, has_checksums};
 pub use impact::{
-    FileLine, Finding, FindingKind, FindingRow, Impact, Impacts, MovedCall, find_impacts,
+    FileLine, Finding, FindingKind, FindingRow, Findings, Impact, Impacts, MovedCall, NotCompared,
+    SkipReason, SkippedCall, SkippedCalls, find_impacts,
 };
 pub use install::{
     InstallOptions, InstallReport, LockUpdate, StateProviders, install, install_addresses,

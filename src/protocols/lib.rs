@@ -30,4 +30,4 @@ pub mod registry;
 pub mod signature;
 mod silence;
 
-pub use silence::wait_for_silence;
+pub use silence::SilenceWatch;

@@ -5,13 +5,16 @@
 
 use std::collections::BTreeMap;
 
-use provender_project::{FileLine, Finding, FindingKind, Impact, Impacts, VersionChange};
+use provender_packages::report::pluralize;
+use provender_project::{FileLine, Finding, FindingKind, Findings, NotCompared, VersionChange};
 use provender_upgrade::{Changelog, ChangelogEntry};
 
 use crate::output::abbreviation::{format_list, format_long_list};
 use crate::output::lines::{Lines, sanitize_line};
-use crate::output::markdown::{code, fence_around, shorten_list, without_closing_references};
-use crate::output::version_change::{Quote, literal};
+use crate::output::markdown::{
+    code, fence_around, shorten_list, with_paragraphs, without_closing_references,
+};
+use crate::output::version_change::{Quote, in_roots, literal};
 
 /// GitHub takes 65,536 characters for a pull request. The rest is left for what a job adds.
 const MAX_PULL_REQUEST_LEN: usize = 60_000;
@@ -20,26 +23,45 @@ const MAX_PULL_REQUEST_LEN: usize = 60_000;
 /// at which [`Lines`] would cut it.
 const MAX_QUOTED_CHARS: usize = 1000;
 
-/// The findings of one changed version, indented to stand below it.
-pub(super) fn finding_lines(impact: &Impact) -> impl Iterator<Item = String> {
-    impact.iter().map(|(finding, locations)| {
-        let locations: Vec<_> = locations.iter().map(file_and_line).collect();
-        format!("  {} ({})", describe(finding, literal), format_list(&locations))
-    })
+/// The findings of all changes, below their count. Empty if there are none.
+pub(super) fn finding_lines(findings: &Findings) -> Vec<String> {
+    let count: usize = findings.values().map(BTreeMap::len).sum();
+    if count == 0 {
+        return Vec::new();
+    }
+
+    let mut lines = vec![format!("{} in your calls:", pluralize(count, "finding"))];
+    for (change, impact) in findings {
+        lines.push(describe_upgrade(change, literal));
+        for (finding, locations) in impact {
+            let locations: Vec<_> = locations.iter().map(file_and_line).collect();
+            lines.push(format!("  {} ({})", describe(finding, literal), format_list(&locations)));
+        }
+    }
+    lines
 }
 
-/// Puts the findings above `table`, and the `changelogs` below it. Both are shortened to fit a pull
-/// request; `table` never is.
+/// One line for each package and reason.
+pub(super) fn not_compared_lines(not_compared: &NotCompared) -> Vec<String> {
+    describe_skipped(not_compared, literal, str::to_owned)
+}
+
+/// Puts the `findings` above `table`, and the calls that were `not_compared` and the `changelogs` below
+/// it. These are shortened to fit a pull request; `table` never is.
 pub(super) fn with_impacts(
     table: Lines,
-    impacts: &Impacts,
+    findings: &Findings,
+    not_compared: &NotCompared,
     changelogs: &BTreeMap<Changelog, VersionChange>,
 ) -> Lines {
     let mut space = MAX_PULL_REQUEST_LEN.saturating_sub(table.to_string().len());
 
-    let mut lines = findings_list(impacts, space);
+    let skipped = not_compared_list(not_compared, space / 4);
+    space = space.saturating_sub(skipped.iter().map(|line| line.len() + 2).sum());
+
+    let mut lines = findings_list(findings, space);
     space = space.saturating_sub(lines.to_string().len());
-    lines.extend(table);
+    lines.extend(with_paragraphs(table, skipped));
 
     // The shortest come first, so that the others can share the space that they leave.
     let mut changelogs = Vec::from_iter(changelogs);
@@ -52,10 +74,43 @@ pub(super) fn with_impacts(
     lines
 }
 
-fn findings_list(impacts: &Impacts, space: usize) -> Lines {
+fn not_compared_list(not_compared: &NotCompared, space: usize) -> Vec<String> {
+    let lines = describe_skipped(not_compared, code, code).into_iter();
+    let mut lines: Vec<_> = lines.map(shorten_list).collect();
+    if truncate(&mut lines, space) {
+        lines.push("not compared: more calls, which `provender diff` names".to_owned());
+    }
+    lines
+}
+
+/// `quote_line` marks the file and line of a call.
+fn describe_skipped(not_compared: &NotCompared, quote: Quote, quote_line: Quote) -> Vec<String> {
+    let mut lines = Vec::new();
+    for ((package, reason), calls) in &not_compared.0 {
+        let subject =
+            package.as_ref().map_or("calls".to_owned(), |package| quote(&package.to_string()));
+        let locations: Vec<_> =
+            calls.locations.iter().map(|at| quote_line(&file_and_line(at))).collect();
+        let place = if locations.is_empty() {
+            in_roots(&calls.roots, quote)
+        } else {
+            format!(" ({})", format_long_list(&locations))
+        };
+
+        let mut line = format!("not compared: {subject}{place}: {}", reason.message());
+        if !calls.attributes.is_empty() {
+            let names: Vec<_> = calls.attributes.iter().map(|path| quote(path)).collect();
+            line = format!("{line}: {}", format_long_list(&names));
+        }
+        lines.push(line);
+    }
+    lines
+}
+
+fn findings_list(findings: &Findings, space: usize) -> Lines {
     let mut list = Vec::new();
-    for (change, impact) in impacts {
-        list.push(format!("- {}", describe_upgrade(change)));
+    for (change, impact) in findings {
+        list.push(format!("- {}", describe_upgrade(change, code)));
         for (finding, locations) in impact {
             let locations: Vec<_> = locations.iter().map(|at| code(&file_and_line(at))).collect();
             let locations = shorten_list(format_long_list(&locations));
@@ -82,7 +137,7 @@ fn changelog_block(change: &VersionChange, changelog: &Changelog, space: usize) 
     let fence = fence_around(&quoted);
 
     // The blank lines make the title Markdown. As part of the HTML, its code spans would be none.
-    let title = format!("Changelog of {}", describe_upgrade(change));
+    let title = format!("Changelog of {}", describe_upgrade(change, code));
     let start = format!("{fence}text");
     let mut lines =
         Lines::from_iter(["", "<details><summary>", "", &title, "", "</summary>", "", &start]);
@@ -144,10 +199,15 @@ fn truncate(lines: &mut Vec<String>, space: usize) -> bool {
     end.is_some()
 }
 
-fn describe_upgrade(change: &VersionChange) -> String {
-    let releases = change.old.iter().chain(&change.new);
-    let releases: Vec<_> = releases.map(|release| code(&release.to_string())).collect();
-    format!("{} from {}", code(&change.package.to_string()), releases.join(" to "))
+fn describe_upgrade(change: &VersionChange, quote: Quote) -> String {
+    let package = quote(&change.package.to_string());
+    let [old, new] = [&change.old, &change.new]
+        .map(|side| side.as_ref().map(|release| quote(&release.to_string())));
+
+    match (old, new.unwrap_or_default()) {
+        (Some(old), new) if old != new => format!("{package} from {old} to {new}"),
+        (_, new) => format!("{package} at {new}"),
+    }
 }
 
 fn describe(finding: &Finding, quote: Quote) -> String {
@@ -164,6 +224,10 @@ fn describe(finding: &Finding, quote: Quote) -> String {
             )
         }
         FindingKind::MissingAttribute => format!("attribute {name} is now required"),
+        FindingKind::NeedsMap => format!("value {name} must now be a map or an object, not a list"),
+        FindingKind::NeedsList => {
+            format!("value {name} must now be a list, not a map or an object")
+        }
         FindingKind::RemovedArgument => format!("argument {name} is gone"),
         FindingKind::MissingInput => format!("input {name} is now required"),
         FindingKind::PossiblyMissingInput => {
@@ -174,7 +238,6 @@ fn describe(finding: &Finding, quote: Quote) -> String {
         FindingKind::DeprecatedArgument => {
             format!("argument {name} is deprecated: {}", quote(&message.replace('`', "")))
         }
-        FindingKind::NotCompared => format!("not compared: {message}"),
     }
 }
 

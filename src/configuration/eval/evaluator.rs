@@ -290,7 +290,12 @@ impl<'e> Evaluator<'e> {
         }
 
         Ok(match unknown {
-            Some(reason) => Unknown::Object { reason, members: pairs.into_iter().collect() }.into(),
+            Some(reason) => Unknown::Object {
+                reason,
+                members: pairs.into_iter().collect(),
+                has_all_values: true,
+            }
+            .into(),
             None => Value::object(pairs),
         })
     }

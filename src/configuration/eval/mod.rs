@@ -36,7 +36,7 @@ pub(crate) use inputs::InputValue;
 pub use inputs::ModuleInputs;
 pub(crate) use parse_tfvars::parse_tfvars;
 pub(crate) use scope::EvalScope;
-pub use type_change::{AttributeChanges, TypeChange};
+pub use type_change::{TypeChange, ValueChanges};
 pub(crate) use unknown::Unknown;
 pub(crate) use value::{EvalResult, Value};
 pub(crate) use variable::Variable;

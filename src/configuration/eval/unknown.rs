@@ -30,8 +30,9 @@ pub(crate) enum Unknown {
     Text(Vec<Value>),
     /// One of `values`. `reason` says why the choice is unknown.
     OneOf { reason: EvalError, values: Vec<Value> },
-    /// An object with these `members`. `reason` says why it may have others.
-    Object { reason: EvalError, members: ObjectMap },
+    /// An object with these `members`. `reason` says why it may have others. With `has_all_values`,
+    /// it has no others, but the keys that start with [`UNKNOWN_KEY`] are unknown.
+    Object { reason: EvalError, members: ObjectMap, has_all_values: bool },
 }
 
 impl From<Unknown> for Value {
@@ -204,9 +205,14 @@ impl Value {
                     let values = values.iter().map(convert).collect();
                     Unknown::OneOf { reason: reason.clone(), values }.into()
                 }
-                Unknown::Object { reason, members } => {
+                Unknown::Object { reason, members, has_all_values } => {
                     let members = convert_members(members);
-                    Unknown::Object { reason: reason.clone(), members }.into()
+                    Unknown::Object {
+                        reason: reason.clone(),
+                        members,
+                        has_all_values: *has_all_values,
+                    }
+                    .into()
                 }
             },
         }

@@ -11,8 +11,8 @@ use provender_foundation::hcl::{Constant, Expression};
 use provender_foundation::task::with_large_stack;
 
 use crate::eval::{
-    AttributeChanges, CostLimit, EvalError, EvalResult, Evaluator, ExpressionText, FileAccess,
-    ReferenceResolver, TypeChange, Value,
+    CostLimit, EvalError, EvalResult, Evaluator, ExpressionText, FileAccess, ReferenceResolver,
+    TypeChange, Unknown, Value, ValueChanges,
 };
 use crate::scan::file_set::{FileSet, ModuleKind};
 use crate::scan::module_call::input_arguments;
@@ -39,6 +39,8 @@ pub struct CallUsage {
     pub is_incomplete: bool,
     /// Whether it has `count` or `for_each`.
     pub(crate) has_instances: bool,
+    /// Whether the values reach the tool as text, as the inputs of a unit do.
+    pub(crate) passes_text: bool,
 }
 
 impl CallUsage {
@@ -59,17 +61,17 @@ impl CallUsage {
         calls.map_err(unreadable)
     }
 
-    /// What `change` does to the attributes in the input `name`, for each place that sets it.
-    pub fn attribute_changes(
-        &self,
-        name: &str,
-        change: &TypeChange,
-    ) -> Vec<(AttributeChanges, &Location)> {
+    /// What `change` does to the input `name`, for each place that sets it. Needs a large stack.
+    pub fn value_changes(&self, name: &str, change: &TypeChange) -> Vec<(ValueChanges, &Location)> {
         let values = self.values.get(name).map_or(&[][..], Vec::as_slice);
 
         let mut all = Vec::new();
         for (value, location) in values {
-            let mut changes = change.apply(name, value);
+            let mut changes = if self.passes_text {
+                change.apply_to_text(name, value)
+            } else {
+                change.apply(name, value)
+            };
             // The other values may supply what this one lacks.
             if values.len() > 1 {
                 changes.missing.clear();
@@ -83,8 +85,9 @@ impl CallUsage {
         for Attribute { name, text, location, .. } in input_arguments(block) {
             self.inputs.push((name.clone(), location.clone()));
 
-            let value = locals.evaluate(name, text, &[], 0).map(|value| (value, location.clone()));
-            self.values.insert(name.clone(), value.into_iter().collect());
+            let value = locals.evaluate(name, text, &[], 0);
+            let value = value.unwrap_or_else(|reason| Unknown::Any(reason).into());
+            self.values.insert(name.clone(), vec![(value, location.clone())]);
         }
 
         let content = &block.content;

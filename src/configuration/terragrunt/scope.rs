@@ -285,7 +285,8 @@ impl<'s> Scope<'s> {
                 let source =
                     Value::or_unknown(self.exposed(&["terraform", "source"], depth), "source")?;
                 let reason = EvalError::not_static("terraform", &[]);
-                Ok(Unknown::Object { reason, members: [("source".into(), source)].into() }.into())
+                let members = [("source".into(), source)].into();
+                Ok(Unknown::Object { reason, members, has_all_values: false }.into())
             }
             ["generate", rest @ ..] => {
                 let blocks = file.generate.iter().map(|(label, block)| {

@@ -50,7 +50,7 @@ pub(super) fn unit_inputs(files: &[Option<Scope<'_>>]) -> ModuleInputs {
 /// The `inputs` of each of the merged `files`, as far as they can be computed.
 pub(super) fn unit_usage(files: &[Option<Scope<'_>>]) -> CallUsage {
     let is_incomplete = files.iter().any(Option::is_none);
-    let mut usage = CallUsage { is_incomplete, ..CallUsage::default() };
+    let mut usage = CallUsage { is_incomplete, passes_text: true, ..CallUsage::default() };
     let is_deep = files.iter().flatten().any(merges_deeply);
 
     for scope in files.iter().flatten().filter(|scope| scope.file.arguments.contains_key("inputs"))

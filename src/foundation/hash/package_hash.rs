@@ -108,7 +108,7 @@ fn invalid(text: &str) -> ParseError {
 
 /// The `h1:` hashes of a package's files. The tools omit hidden files when they copy a package to
 /// use it a second time (facts/modules 3.3), so an installed copy may only match the first hash.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct ModuleHash {
     /// The hash of all files that are not hidden.
     pub visible: PackageHash,

@@ -10,7 +10,7 @@ use crate::hash::digest::Sha256Digest;
 use crate::macros::{deserialize_from_string, display_field, serialize_as_string};
 
 /// Distinguishes a downloaded package from others with the same name.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum PackageIdentity {
     /// A git repository at this commit.

@@ -112,44 +112,6 @@ pub(crate) fn compare_modules(old: &ModuleLock, new: &ModuleLock) -> Vec<Version
     changes
 }
 
-/// A call whose lock entry has another release of the same package than before.
-#[derive(Clone)]
-pub(crate) struct MovedEntry {
-    pub(crate) change: VersionChange,
-    pub(crate) old: LockedModule,
-    pub(crate) new: LockedModule,
-}
-
-/// The calls that [`compare_modules`] has found `changes` of versions for, by their new keys.
-pub(crate) fn moved_entries(
-    old: &ModuleLock,
-    new: &ModuleLock,
-    changes: &[VersionChange],
-) -> BTreeMap<CallKey, MovedEntry> {
-    let renamed: Vec<_> =
-        old.calls.iter().filter(|(key, _)| !new.calls.contains_key(*key)).collect();
-
-    let mut moved = BTreeMap::new();
-    for (key, locked) in &new.calls {
-        let entry = Entry::new(locked);
-        let candidates =
-            old.calls.get_key_value(key).map_or_else(|| renamed.clone(), |own| vec![own]);
-
-        for (_, previous) in candidates {
-            let before = Entry::new(previous);
-            let change = entry.change_from(Some(&before));
-            let is_same_package = before.id.package == entry.id.package
-                || previous.source.is_counterpart_of(&locked.source);
-
-            if is_same_package && changes.contains(&change) {
-                let found = MovedEntry { change, old: previous.clone(), new: locked.clone() };
-                moved.entry(key.clone()).or_insert(found);
-            }
-        }
-    }
-    moved
-}
-
 /// The entries of deleted lock files. A new lock file may be one of those under another
 /// path, and a move must not hide a new hash.
 #[derive(Default)]
@@ -216,29 +178,29 @@ fn common_change(changes: impl Iterator<Item = Option<ContentChange>>) -> Option
 
 /// What two entries for one release have in common, however their sources are spelled.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct ReleaseId {
-    package: PackageKey,
+pub(super) struct ReleaseId {
+    pub(super) package: PackageKey,
     /// The version, or the `ref` of the source. `None` if the source takes whatever is current.
-    version: Option<DependencyRelease>,
+    pub(super) version: Option<DependencyRelease>,
 }
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-enum PackageKey {
+pub(super) enum PackageKey {
     /// Any commit of a repository, which has many spellings.
     Repository(provender_foundation::address::Release),
     Other(DependencyAddr),
 }
 
 /// An entry of a module lock, with its source split into package and version.
-struct Entry<'l> {
-    locked: &'l LockedModule,
+pub(super) struct Entry<'l> {
+    pub(super) locked: &'l LockedModule,
     /// The source without its subdirectory and query.
-    package: DependencyAddr,
-    id: ReleaseId,
+    pub(super) package: DependencyAddr,
+    pub(super) id: ReleaseId,
 }
 
 impl<'l> Entry<'l> {
-    fn new(locked: &'l LockedModule) -> Self {
+    pub(super) fn new(locked: &'l LockedModule) -> Self {
         let source = split_subdir(locked.source.as_str()).package;
         let (address, query) = split_query(&source);
 
@@ -272,7 +234,7 @@ impl<'l> Entry<'l> {
         }
     }
 
-    fn change_from(&self, old: Option<&Self>) -> VersionChange {
+    pub(super) fn change_from(&self, old: Option<&Self>) -> VersionChange {
         VersionChange {
             package: self.package.clone(),
             old: old.map(Self::release),

@@ -1,21 +1,25 @@
 //! `diff`: the packages that differ between the lock files of two revisions.
 //!
 //! `snapshot` lists and reads the files of a commit or of the working tree. `unlocked` finds the root
-//! modules whose modules no lock file shows, and `pins` the versions of pinned commits. `moved` gets
-//! the releases of changed modules, to find what they break.
+//! modules whose modules no lock file shows, and `pins` the versions of pinned commits. `calls` reads
+//! the root modules of the checkout, and `root` finds the changed calls of each, with `edits` where the
+//! lock files do not tell. `moved` gets the releases of these calls, to find what they break.
 
+mod calls;
+mod edits;
 mod moved;
 mod pins;
+mod root;
 mod snapshot;
 mod unlocked;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use std::sync::Arc;
 
 use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 
-use provender_configuration::DiscoveredRootModule;
 use provender_configuration::lockfile::{
     LOCK_FILE_NAME, MODULE_LOCK_NAME, ModuleLock, NonCanonicalConstraints, ProviderLocks,
     max_lock_file_bytes,
@@ -32,15 +36,14 @@ use provender_protocols::git::History;
 use provender_settings::find_repository_root;
 
 use crate::changes::{
-    ChangeKind, ContentChange, DeletedLocks, DependencyRelease, VersionChange, VersionChanges,
-    compare_modules, compare_providers, moved_entries,
+    ChangeKind, ChangedEntries, ContentChange, DeletedLocks, DependencyRelease, LockStates,
+    VersionChange, VersionChanges, changed_entries, compare_modules, compare_providers,
 };
-use crate::diff::moved::{MovedEntries, compare_calls};
+use crate::diff::calls::CallSearch;
 use crate::diff::pins::add_pinned_versions;
-use crate::diff::snapshot::{FileBytes, Repository, Snapshot, name_in};
+use crate::diff::snapshot::{FileBytes, Repository, Snapshot, is_unchanged, name_in};
 use crate::diff::unlocked::UnlockedSearch;
-use crate::impact::{FindingRow, Impacts};
-use crate::roots::{NamedRoot, name_roots};
+use crate::impact::{FindingRow, Findings, Impacts, NotCompared};
 
 /// What differs between the lock files of two revisions. Root modules are named by their paths from
 /// `--chdir`.
@@ -58,7 +61,10 @@ pub struct DiffReport {
     pub without_module_lock: Vec<String>,
     /// The root modules without a module lock whose sources are unknown.
     pub unknown_sources: Vec<String>,
-    /// The root modules with changed modules whose calls are unreadable, or not checked out.
+    /// The changed calls that were not compared, or only in part, for each package and reason.
+    #[serde(skip_serializing_if = "NotCompared::is_empty")]
+    pub not_compared: NotCompared,
+    /// The root modules of `not_compared`.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub calls_not_compared: BTreeSet<String>,
     /// The errors of the lock files that cannot be compared.
@@ -70,7 +76,7 @@ pub struct DiffReport {
 #[derive(Debug)]
 pub struct DiffChanges {
     pub versions: VersionChanges,
-    pub impacts: Impacts,
+    pub findings: Findings,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -100,7 +106,7 @@ impl Serialize for DiffChanges {
             new: change.new.as_ref(),
             content: change.content.as_ref(),
             roots: &details.roots,
-            findings: FindingRow::for_change(&self.impacts, change),
+            findings: FindingRow::for_change(&self.findings, change),
         }))
     }
 }
@@ -151,65 +157,29 @@ pub async fn diff(
     files.extend(module_locks.into_iter().filter(|file| !unseen.contains(file.root)));
 
     let commits = [old_commit.as_ref(), new_commit.as_ref()];
-    let FileChanges { changes, mut moved, failures } = compare_files(context, &files, commits);
+    let FileChanges { changes, entries, failures } = compare_files(context, &files, commits);
     let versions = add_pinned_versions(&repository, [&old, &new], changes).await?;
 
-    // The version of a pinned commit is part of the order of changes, but not of their equality.
-    for entry in moved.values_mut().flat_map(MovedEntries::values_mut) {
-        if let Some(change) = versions.0.keys().find(|change| **change == entry.change) {
-            entry.change = change.clone();
-        }
-    }
-    let (impacts, calls_not_compared) =
-        Box::pin(find_diff_impacts(&search, &unlocked.roots, &moved)).await;
+    let calls = CallSearch {
+        search: &search,
+        repository: &repository,
+        found: &unlocked.roots,
+        is_checked_out,
+        entries: &entries,
+        versions: &versions,
+    };
+    let Impacts { findings, not_compared } = Box::pin(calls.run()).await?;
 
     Ok(DiffReport {
         old_commit,
         new_commit,
-        changes: DiffChanges { versions, impacts },
-        calls_not_compared,
+        changes: DiffChanges { versions, findings },
+        calls_not_compared: not_compared.0.values().flat_map(|calls| calls.roots.clone()).collect(),
+        not_compared,
         without_module_lock: Vec::from_iter(unlocked.remote),
         unknown_sources: Vec::from_iter(unlocked.unknown),
         failures,
     })
-}
-
-/// What the `moved` entries of each module lock break in those of the `found` root modules that use
-/// it, and the names of the root modules that are not compared.
-async fn find_diff_impacts(
-    search: &UnlockedSearch<'_>,
-    found: &[DiscoveredRootModule],
-    moved: &BTreeMap<&str, MovedEntries>,
-) -> (Impacts, BTreeSet<String>) {
-    let mut unread: BTreeSet<_> = moved.keys().map(|dir| (*dir).to_owned()).collect();
-    if moved.is_empty() {
-        return (Impacts::new(), unread);
-    }
-
-    let mut roots = Vec::new();
-    let mut entries = Vec::new();
-    for root in name_roots(search.context, found).await {
-        let lock_dir =
-            root.module.lock_files.modules.current.parent().map(|dir| search.path_of(dir));
-        let lock_dir = lock_dir.as_deref().and_then(|dir| name_in(search.scope, dir));
-
-        if let Some((dir, own)) = lock_dir.and_then(|dir| moved.get_key_value(dir)) {
-            roots.push(NamedRoot { name: Some((*dir).to_owned()), ..root });
-            entries.push(own);
-        }
-    }
-
-    let names: Vec<_> = roots.iter().filter_map(|root| root.name.clone()).collect();
-    match compare_calls(search.context, roots, &entries).await {
-        Ok((impacts, failed)) => {
-            unread.retain(|name| !names.contains(name) || failed.contains(name));
-            (impacts, unread)
-        }
-        Err(error) => {
-            error.context("cannot download the changed modules").warn();
-            (Impacts::new(), unread)
-        }
-    }
 }
 
 /// The repository around `--chdir`, and the path of that directory in it.
@@ -290,7 +260,9 @@ async fn changed_lock_files<'s>(
     for dir in dirs {
         let Some(root) = name_in(scope, dir) else { continue };
         let contents = snapshots.map(|snapshot| snapshot.file(dir, name));
-        candidates.extend((contents[0] != contents[1]).then_some((root, contents)));
+        if !is_unchanged(&repository.root, contents[0], contents[1]) {
+            candidates.push((root, contents));
+        }
     }
 
     let contents = candidates.iter().flat_map(|(_, contents)| contents.iter().flatten().copied());
@@ -308,19 +280,19 @@ async fn changed_lock_files<'s>(
 }
 
 #[derive(Default)]
-struct FileChanges<'s> {
+struct FileChanges {
     changes: VersionChanges,
     /// By the directory of their module lock, as seen from `--chdir`.
-    moved: BTreeMap<&'s str, MovedEntries>,
+    entries: BTreeMap<String, ChangedEntries>,
     /// An error for each file that cannot be compared.
     failures: Vec<Diagnostic>,
 }
 
-fn compare_files<'s>(
+fn compare_files(
     context: &RunContext<'_>,
-    files: &[ChangedFile<'s>],
+    files: &[ChangedFile<'_>],
     commits: [Option<&CommitId>; 2],
-) -> FileChanges<'s> {
+) -> FileChanges {
     // Many root modules have the same lock files, so compare each pair of texts once.
     let distinct: BTreeMap<_, _> =
         files.iter().filter_map(|file| Some((file.key()?, file))).collect();
@@ -333,6 +305,7 @@ fn compare_files<'s>(
 
     let mut all = FileChanges::default();
     let mut tools = Vec::new();
+    let mut module_locks = Vec::new();
     for file in files {
         // An error names its file, so it is not shared.
         let result = match file.key().and_then(|key| results.get(&key)) {
@@ -344,14 +317,21 @@ fn compare_files<'s>(
             Ok(comparison) => {
                 all.changes.extend(0, Some(file.root), comparison.changes);
                 tools.extend(comparison.tools);
-                if !comparison.moved.is_empty() {
-                    all.moved.insert(file.root, comparison.moved);
+                if file.name == MODULE_LOCK_NAME {
+                    module_locks.push((file, comparison.module_locks));
                 }
             }
             Err(error) if file.root == "." => all.failures.push(error),
             Err(error) => all.failures.push(error.about_roots([&file.root.to_owned()])),
         }
     }
+
+    let states = module_locks.iter().map(|(file, locks)| LockStates {
+        dir: file.root,
+        old: file.bytes[0].is_some().then_some(&locks[0]),
+        new: file.bytes[1].is_some().then_some(&locks[1]),
+    });
+    all.entries = changed_entries(&states.collect::<Vec<_>>());
 
     if !tools.is_empty() {
         context.announce_tools(tools);
@@ -379,7 +359,8 @@ fn deleted_locks<'f>(
 #[derive(Clone)]
 struct Comparison {
     changes: Vec<VersionChange>,
-    moved: MovedEntries,
+    /// The old and the new state, if the file is a module lock.
+    module_locks: Arc<[ModuleLock; 2]>,
     /// The tools that have written the files. They decide which registry's host goes without saying.
     tools: Vec<Tool>,
 }
@@ -412,9 +393,8 @@ impl ChangedFile<'_> {
             changes.extend(deleted.replaced_modules(&new_modules));
         }
 
-        let moved = moved_entries(&old_modules, &new_modules, &changes);
         let tools = old.header.into_iter().chain(new.header).collect();
-        Ok(Comparison { changes, moved, tools })
+        Ok(Comparison { changes, module_locks: Arc::new([old_modules, new_modules]), tools })
     }
 
     /// The old and the new side. Those of the other kind of lock file are empty.

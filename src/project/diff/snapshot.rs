@@ -20,6 +20,9 @@ const MAX_LINKS: usize = 40;
 /// Directories with downloads, which git would list if no `.gitignore` names them.
 const DOWNLOAD_DIRS: [&str; 2] = [".terraform/", ".terragrunt-cache/"];
 
+/// The files that variables, `jsondecode` and `yamldecode` usually read.
+const VALUE_SUFFIXES: [&str; 4] = [".tfvars", ".json", ".yaml", ".yml"];
+
 /// Where the content of a file is.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Content {
@@ -42,6 +45,11 @@ pub(super) struct Snapshot {
     pub(super) configured: BTreeSet<String>,
     /// Those files, by their paths.
     pub(super) configuration: BTreeMap<String, Content>,
+    /// The files with values from which a source or a version may be computed, by their paths.
+    pub(super) values: BTreeMap<String, Content>,
+    /// Whether the revision has git submodules, whose files are not listed.
+    pub(super) has_submodules: bool,
+    module_dirs: BTreeSet<String>,
 }
 
 /// Reads snapshots and their files.
@@ -55,13 +63,26 @@ impl Snapshot {
         self.dirs.get(dir)?.get(name)
     }
 
+    /// Whether `dir` has a file that Terraform or OpenTofu reads.
+    pub(super) fn has_module_files(&self, dir: &str) -> bool {
+        self.module_dirs.contains(dir)
+    }
+
     /// Adds the directory of the file `path`, and the file itself if `diff` may read its `content`.
     fn insert(&mut self, path: &str, content: Option<Content>) {
         let (dir, name) = split_path(path);
         if is_configuration_file(name) || (name.contains(".hcl") && !is_relevant(name)) {
             self.configured.insert(dir.to_owned());
             self.configuration.extend(content.clone().map(|content| (path.to_owned(), content)));
+        } else if VALUE_SUFFIXES.iter().any(|suffix| name.ends_with(suffix)) {
+            self.values.extend(content.clone().map(|content| (path.to_owned(), content)));
         }
+
+        if is_configuration_file(name) && !self.has_module_files(dir) {
+            self.module_dirs.insert(dir.to_owned());
+        }
+
+        self.has_submodules |= path == ".gitmodules";
 
         let files = self.dirs.entry(dir.to_owned()).or_default();
         if let Some(content) = content
@@ -167,6 +188,22 @@ impl Repository {
         }))
     }
 
+    /// The paths of the configuration files and files with values that may differ. Blocks the thread.
+    pub(super) fn touched_paths<'s>(&self, old: &'s Snapshot, new: &'s Snapshot) -> Vec<&'s str> {
+        let mut files = Vec::new();
+        for (old, new) in [(&old.configuration, &new.configuration), (&old.values, &new.values)] {
+            let paths: BTreeSet<_> = old.keys().chain(new.keys()).collect();
+            files.extend(
+                paths.into_iter().map(|path| (path.as_str(), old.get(path), new.get(path))),
+            );
+        }
+
+        let root = &self.root;
+        let unchanged = parallel_map(&files, |(_, old, new)| is_unchanged(root, *old, *new));
+        let touched = files.iter().zip(unchanged).filter(|(_, is_same)| !is_same);
+        touched.map(|((path, ..), _)| *path).collect()
+    }
+
     /// Whether the working tree has a file at `path`. If that cannot be told, reading it says why.
     fn has_file(&self, path: &Path) -> bool {
         let path = self.root.dir().join(path);
@@ -178,6 +215,15 @@ impl Repository {
             Err(error) => error.kind() == std::io::ErrorKind::PermissionDenied,
         }
     }
+}
+
+/// Whether both are known to have the same bytes. `root` is the working tree. Runs no git, but blocks
+/// the thread.
+pub(super) fn is_unchanged(root: &ReadRoot, old: Option<&Content>, new: Option<&Content>) -> bool {
+    let (Some(Content::Blob(id)), Some(Content::File(path))) = (old, new) else {
+        return old == new;
+    };
+    root.read_capped(&root.dir().join(path), MAX_HCL_BYTES).is_ok_and(|bytes| id.matches(&bytes))
 }
 
 /// The name of the directory `dir` as seen from `scope`; `None` if it is not in or below `scope`.
@@ -195,7 +241,7 @@ fn is_hidden(scope: &str, dir: &str) -> bool {
     names.any(|name| name.starts_with('.') && name != "." && name != STACK_LOCKS_DIR)
 }
 
-fn split_path(path: &str) -> (&str, &str) {
+pub(super) fn split_path(path: &str) -> (&str, &str) {
     path.rsplit_once('/').unwrap_or((".", path))
 }
 

@@ -122,7 +122,7 @@ impl UnlockedSearch<'_> {
         clean_path(&fs::to_slash_string(dir.strip_prefix(self.top).unwrap_or(dir)))
     }
 
-    fn is_excluded(&self, name: &str) -> bool {
+    pub(super) fn is_excluded(&self, name: &str) -> bool {
         let mut dirs = Path::new(name).ancestors().filter(|dir| dir.file_name().is_some());
         dirs.any(|dir| self.context.settings.excluded.iter().any(|pattern| pattern.matches(dir)))
     }

@@ -8,14 +8,39 @@ use provender_foundation::diagnostic::Location;
 use provender_foundation::version::{Prereleases, Version, VersionConstraints};
 
 use crate::impact::finding::{Finding, FindingKind};
+use crate::impact::not_compared::SkipReason;
 
-/// The findings of one call, each with its line.
-pub(super) type Findings = Vec<(Finding, Location)>;
+/// The result of comparing one call.
+#[derive(Default)]
+pub(super) struct CallImpact {
+    pub(super) findings: Vec<(Finding, Location)>,
+    /// Why parts of the call were not compared, each with its first line.
+    pub(super) skipped: BTreeMap<SkipReason, Location>,
+    /// The lost attributes, for [`SkipReason::UnknownValue`].
+    pub(super) possibly_discarded: BTreeSet<String>,
+}
+
+impl CallImpact {
+    pub(super) fn skip(&mut self, reason: SkipReason, location: &Location) {
+        self.skipped.entry(reason).or_insert_with(|| location.clone());
+    }
+
+    fn add(&mut self, finding: Finding, location: &Location) {
+        self.findings.push((finding, location.clone()));
+    }
+
+    fn add_possibly_discarded(&mut self, paths: BTreeSet<String>, location: &Location) {
+        if !paths.is_empty() {
+            self.skip(SkipReason::UnknownValue, location);
+            self.possibly_discarded.extend(paths);
+        }
+    }
+}
 
 /// The changes of a module that can break a call which worked with the old version. What the old
 /// version refused, too, is left to the tools.
 ///
-/// Without the old version, it has all that the tools refuse in a call of the new one.
+/// Without the old version, it has all that the tools refuse or discard in a call of the new one.
 #[derive(Debug, Default)]
 pub(super) struct InterfaceDifference {
     pub(super) has_old_version: bool,
@@ -25,7 +50,7 @@ pub(super) struct InterfaceDifference {
     deprecated_inputs: BTreeMap<String, String>,
     /// The inputs without a default that are new, or had one.
     required_inputs: BTreeSet<String>,
-    /// The inputs with another type that has attributes; `None` if a type is not understood.
+    /// The inputs with another type that is not primitive; `None` if a type is not understood.
     changed_types: BTreeMap<String, Option<TypeChange>>,
     /// The new `configuration_aliases`.
     required_providers: BTreeSet<String>,
@@ -93,7 +118,7 @@ impl InterfaceDifference {
         let old_type = old.map(|old| old.ty.as_deref().unwrap_or("any"));
         if let Some(new_type) = new.ty.as_deref().filter(|ty| Some(*ty) != old_type) {
             let change = TypeChange::parse(old_type, new_type);
-            if change.as_ref().is_none_or(TypeChange::has_attributes) {
+            if change.as_ref().is_none_or(TypeChange::may_affect_values) {
                 self.changed_types.insert(name.to_owned(), change);
             }
         }
@@ -101,7 +126,8 @@ impl InterfaceDifference {
 
     /// Whether the calls have to be read.
     pub(super) fn may_break_calls(&self) -> bool {
-        self.may_break_set_inputs()
+        self.may_break_input_names()
+            || !self.changed_types.is_empty()
             || self.may_lack_outputs()
             || !self.required_inputs.is_empty()
             || !self.required_providers.is_empty()
@@ -111,20 +137,21 @@ impl InterfaceDifference {
         self.outputs.may_have_lost_any()
     }
 
-    fn may_break_set_inputs(&self) -> bool {
+    /// Whether it may matter that a call sets an input, whatever its value is.
+    fn may_break_input_names(&self) -> bool {
         self.inputs.may_have_lost_any()
             || !self.deprecated_inputs.is_empty()
-            || !self.changed_types.is_empty()
+            || self.changed_types.values().any(Option::is_none)
     }
 
-    /// The findings for the `locked` providers that only the old version allows. `init` refuses such
-    /// a pair, unless an override file replaces the module's constraint.
+    /// Adds the `locked` providers that only the old version allows. `init` refuses such a pair, unless
+    /// an override file replaces the module's constraint.
     pub(super) fn check_constraints(
         &self,
         locked: &BTreeMap<ProviderAddr, Version>,
         location: &Location,
-    ) -> Findings {
-        let mut findings = Findings::new();
+        impact: &mut CallImpact,
+    ) {
         for (addr, [old, new]) in &self.constraints {
             if let Some(version) = locked.get(addr)
                 && old.allows(version, Prereleases::ExactOnly)
@@ -132,43 +159,46 @@ impl InterfaceDifference {
             {
                 let mut finding = Finding::new(FindingKind::UnmetConstraint, &addr.to_string());
                 finding.message = Some(new.to_string());
-                findings.push((finding, location.clone()));
+                impact.add(finding, location);
             }
         }
-        findings
     }
 
-    /// The findings for the `module` block at `location`.
-    pub(super) fn check_call(&self, usage: &CallUsage, location: &Location) -> Findings {
-        let mut findings = self.check_used_names(usage, FindingKind::RemovedArgument);
-        findings.extend(self.check_attributes(usage));
+    /// Compares the `module` block at `location`.
+    pub(super) fn check_call(
+        &self,
+        usage: &CallUsage,
+        location: &Location,
+        impact: &mut CallImpact,
+    ) {
+        self.check_used_names(usage, FindingKind::RemovedArgument, impact);
+        self.check_values(usage, impact);
 
         for name in self.unset_inputs(usage) {
-            findings.push((Finding::new(FindingKind::MissingInput, name), location.clone()));
+            impact.add(Finding::new(FindingKind::MissingInput, name), location);
         }
         for name in self.required_providers.difference(&usage.providers) {
-            findings.push((Finding::new(FindingKind::MissingProvider, name), location.clone()));
+            impact.add(Finding::new(FindingKind::MissingProvider, name), location);
         }
-        findings
     }
 
-    /// The findings for the Terragrunt unit whose source is at `location`. `other_variables` returns
-    /// the variables that get a value from somewhere else than `inputs`.
+    /// Compares the Terragrunt unit whose source is at `location`. `other_variables` returns the
+    /// variables that get a value from somewhere else than `inputs`. Needs a large stack.
     pub(super) fn check_unit(
         &self,
         usage: &CallUsage,
         location: &Location,
         other_variables: impl FnOnce() -> BTreeSet<String>,
-    ) -> Findings {
-        let mut findings = self.check_used_names(usage, FindingKind::IgnoredInput);
-        findings.extend(self.check_attributes(usage));
+        impact: &mut CallImpact,
+    ) {
+        self.check_used_names(usage, FindingKind::IgnoredInput, impact);
+        self.check_values(usage, impact);
 
         if !self.has_old_version {
             // Units often share inputs that their modules have never had.
-            findings.retain(|(finding, _)| finding.kind != FindingKind::IgnoredInput);
-        } else if usage.is_incomplete && self.may_break_set_inputs() {
-            let finding = Finding::not_compared("some names in `inputs` cannot be computed");
-            findings.push((finding, location.clone()));
+            impact.findings.retain(|(finding, _)| finding.kind != FindingKind::IgnoredInput);
+        } else if usage.is_incomplete {
+            self.check_unknown_inputs(location, impact);
         }
 
         let mut unset: Vec<_> = self.unset_inputs(usage).collect();
@@ -177,53 +207,63 @@ impl InterfaceDifference {
             unset.retain(|name| !others.contains(*name));
         }
         for name in unset {
-            findings
-                .push((Finding::new(FindingKind::PossiblyMissingInput, name), location.clone()));
+            impact.add(Finding::new(FindingKind::PossiblyMissingInput, name), location);
         }
-        findings
     }
 
-    /// The findings for the inputs that are set, and the outputs that are read. A removed input has
-    /// the kind `removed`.
-    fn check_used_names(&self, usage: &CallUsage, removed: FindingKind) -> Findings {
-        let mut findings = Findings::new();
+    /// Adds what may break in a unit that can set any input to any value.
+    fn check_unknown_inputs(&self, location: &Location, impact: &mut CallImpact) {
+        if self.may_break_input_names() {
+            impact.skip(SkipReason::UnknownInputNames, location);
+        }
+        for (name, change) in &self.changed_types {
+            let Some(change) = change else { continue };
+            impact.add_possibly_discarded(change.lost_attributes(name), location);
+        }
+    }
+
+    /// Compares the inputs that are set, and the outputs that are read. A removed input has the kind
+    /// `removed`.
+    fn check_used_names(&self, usage: &CallUsage, removed: FindingKind, impact: &mut CallImpact) {
         for (name, location) in &usage.inputs {
             if self.inputs.has_lost(name) {
-                findings.push((Finding::new(removed, name), location.clone()));
+                impact.add(Finding::new(removed, name), location);
             } else if let Some(message) = self.deprecated_inputs.get(name) {
                 let mut finding = Finding::new(FindingKind::DeprecatedArgument, name);
                 finding.message = Some(message.trim().to_owned());
-                findings.push((finding, location.clone()));
-            } else if let Some(None) = self.changed_types.get(name) {
-                let finding = Finding::not_compared("the type of an input is not understood");
-                findings.push((finding, location.clone()));
+                impact.add(finding, location);
+            }
+
+            if let Some(None) = self.changed_types.get(name) {
+                impact.skip(SkipReason::UnknownType, location);
             }
         }
 
         for (name, location) in &usage.outputs {
             if self.outputs.has_lost(name) {
-                findings.push((Finding::new(FindingKind::RemovedOutput, name), location.clone()));
+                impact.add(Finding::new(FindingKind::RemovedOutput, name), location);
             }
         }
-        findings
     }
 
-    fn check_attributes(&self, usage: &CallUsage) -> Findings {
-        let mut findings = Findings::new();
+    fn check_values(&self, usage: &CallUsage, impact: &mut CallImpact) {
         for (name, change) in &self.changed_types {
             let Some(change) = change else { continue };
 
-            for (changes, location) in usage.attribute_changes(name, change) {
+            for (changes, location) in usage.value_changes(name, change) {
                 for (kind, paths) in [
                     (FindingKind::DiscardedAttribute, changes.discarded),
                     (FindingKind::MissingAttribute, changes.missing),
+                    (FindingKind::NeedsMap, changes.needs_mapping),
+                    (FindingKind::NeedsList, changes.needs_sequence),
                 ] {
-                    let found = paths.iter().map(|path| Finding::new(kind, path));
-                    findings.extend(found.map(|finding| (finding, location.clone())));
+                    for path in paths {
+                        impact.add(Finding::new(kind, &path), location);
+                    }
                 }
+                impact.add_possibly_discarded(changes.possibly_discarded, location);
             }
         }
-        findings
     }
 
     fn unset_inputs(&self, usage: &CallUsage) -> impl Iterator<Item = &String> {

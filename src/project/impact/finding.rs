@@ -6,9 +6,18 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::changes::VersionChange;
+use crate::impact::not_compared::NotCompared;
 
-/// The impact of each upgrade of a module that the user's own files call.
-pub type Impacts = BTreeMap<VersionChange, Impact>;
+/// What the changes of modules mean for the user's own calls. A changed call that is in neither part
+/// was compared, and has no finding.
+#[derive(Debug, Default)]
+pub struct Impacts {
+    pub findings: Findings,
+    pub not_compared: NotCompared,
+}
+
+/// The impact of each change that breaks a call.
+pub type Findings = BTreeMap<VersionChange, Impact>;
 
 /// What one change of a version means for all of its calls: each finding once, with all lines that it
 /// concerns.
@@ -21,7 +30,7 @@ pub struct Finding {
     /// The input, attribute, output, provider or provider configuration.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
-    /// The publisher's message for a deprecation, the constraint on a provider, or why the calls were not compared.
+    /// The publisher's message for a deprecation, or the constraint on a provider.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
 }
@@ -39,12 +48,14 @@ pub enum FindingKind {
     RemovedArgument,
     MissingInput,
     MissingAttribute,
+    // The call has a list where the new type needs a map or an object, or the reverse.
+    NeedsMap,
+    NeedsList,
     // A unit's input may still come from the environment of the real run.
     PossiblyMissingInput,
     RemovedOutput,
     MissingProvider,
     DeprecatedArgument,
-    NotCompared,
 }
 
 /// A line in one of the user's files.
@@ -58,10 +69,6 @@ impl Finding {
     pub(super) fn new(kind: FindingKind, name: &str) -> Self {
         Self { kind, name: Some(name.to_owned()), message: None }
     }
-
-    pub(super) fn not_compared(reason: &str) -> Self {
-        Self { kind: FindingKind::NotCompared, name: None, message: Some(reason.to_owned()) }
-    }
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -73,8 +80,8 @@ pub struct FindingRow<'r> {
 
 impl<'r> FindingRow<'r> {
     /// The rows of one change; empty if it breaks nothing.
-    pub fn for_change(impacts: &'r Impacts, change: &VersionChange) -> Vec<Self> {
-        let findings = impacts.get(change).into_iter().flatten();
+    pub fn for_change(findings: &'r Findings, change: &VersionChange) -> Vec<Self> {
+        let findings = findings.get(change).into_iter().flatten();
         findings.map(|(finding, locations)| Self { finding, locations }).collect()
     }
 }

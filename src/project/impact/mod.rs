@@ -1,10 +1,12 @@
 //! Finds what new versions of modules break in the user's own files, for `upgrade` and `diff`.
 //!
 //! The command puts both versions of a module on disk, and passes each call as a [`MovedCall`].
-//! `difference` compares their interfaces, and then each call with the result.
+//! `difference` compares their interfaces, and then each call with the result. `not_compared` has the
+//! calls about which that says nothing.
 
 mod difference;
 mod finding;
+mod not_compared;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -22,21 +24,18 @@ use provender_foundation::task::{parallel_map, share_large_stack};
 use provender_foundation::version::Version;
 use provender_packages::context::RunContext;
 
-use crate::changes::VersionChange;
-use crate::impact::difference::{Findings, InterfaceDifference};
+use crate::changes::{DependencyAddr, VersionChange};
+use crate::impact::difference::{CallImpact, InterfaceDifference};
 use crate::roots::new_search;
 
-pub use finding::{FileLine, Finding, FindingKind, FindingRow, Impact, Impacts};
-
-const UNREADABLE_OLD_VERSION: &str = "the old version was not read";
-const UNREADABLE_NEW_VERSION: &str = "the new version was not read";
-const UNREADABLE_CALL: &str = "the call cannot be read";
-const UNREADABLE_UNITS: &str = "the units that read its outputs cannot be found";
+pub use finding::{FileLine, Finding, FindingKind, FindingRow, Findings, Impact, Impacts};
+pub use not_compared::{NotCompared, SkipReason, SkippedCalls};
 
 /// A call in the user's own files whose module has another release than before.
 pub struct MovedCall<'c> {
     pub change: VersionChange,
     pub root: &'c RootModule,
+    pub root_name: Option<&'c str>,
     pub call: UnresolvedCall,
     /// The label of its block.
     pub name: String,
@@ -47,16 +46,38 @@ pub struct MovedCall<'c> {
     pub providers: BTreeMap<ProviderAddr, Version>,
 }
 
-/// What breaks in `calls`. The paths of findings are relative to `--chdir`. Blocks the thread.
-pub fn find_impacts(context: &RunContext<'_>, calls: &[MovedCall<'_>]) -> Impacts {
+/// A call in the user's own files that has or may have changed, and that cannot be compared.
+pub struct SkippedCall {
+    /// `None` if it is not known.
+    pub package: Option<DependencyAddr>,
+    pub reason: SkipReason,
+    pub root_name: Option<String>,
+    /// `None` if only a lock file shows the call.
+    pub location: Option<Location>,
+}
+
+/// What breaks in `calls`, together with the `skipped` ones. Paths are relative to `--chdir`. Blocks
+/// the thread.
+pub fn find_impacts(
+    context: &RunContext<'_>,
+    calls: &[MovedCall<'_>],
+    skipped: Vec<SkippedCall>,
+) -> Impacts {
     let mut search = ImpactSearch::default();
     search.base_dir = search.canonical_dir(&context.dir);
 
     for moved in calls {
-        let findings = search.check(context, moved).unwrap_or_else(|reason| {
-            vec![(Finding::not_compared(reason), moved.call.location.clone())]
-        });
-        search.record(&moved.change, findings);
+        let mut impact = CallImpact::default();
+        if let Err(reason) = search.check(context, moved, &mut impact) {
+            impact.skip(reason, &moved.call.location);
+        }
+        search.record(moved, impact);
+    }
+
+    for SkippedCall { package, reason, root_name, location } in skipped {
+        let line = location.map(|location| search.file_line(&location));
+        let calls = search.impacts.not_compared.add(package, reason, root_name.as_deref());
+        calls.locations.extend(line);
     }
     search.impacts
 }
@@ -86,42 +107,49 @@ struct ImpactSearch {
 }
 
 impl ImpactSearch {
-    /// The findings of one call, or why it cannot be compared.
+    /// Compares one call. Fails with the reason why the rest of it cannot be compared.
     fn check(
         &mut self,
         context: &RunContext<'_>,
         moved: &MovedCall<'_>,
-    ) -> Result<Findings, &'static str> {
+        impact: &mut CallImpact,
+    ) -> Result<(), SkipReason> {
         let MovedCall { root, call, .. } = moved;
-        let new = moved.new.as_ref().ok_or(UNREADABLE_NEW_VERSION)?;
+        let new = moved.new.as_ref().ok_or(SkipReason::NewVersionNotRead)?;
         let pair = VersionPair { old: moved.old.clone(), new: Arc::clone(new), tool: root.tool };
         let difference = self.differences.entry(pair).or_insert_with_key(compare);
-        let difference = difference.clone().ok_or(UNREADABLE_NEW_VERSION)?;
+        let difference = difference.clone().ok_or(SkipReason::NewVersionNotRead)?;
+        let difference = &*difference;
 
-        let mut findings = difference.check_constraints(&moved.providers, &call.location);
+        difference.check_constraints(&moved.providers, &call.location, impact);
         if !difference.has_old_version {
-            findings.push((Finding::not_compared(UNREADABLE_OLD_VERSION), call.location.clone()));
+            impact.skip(SkipReason::OldVersionNotRead, &call.location);
         }
         if !difference.may_break_calls() {
-            return Ok(findings);
+            return Ok(());
+        }
+        if !call.key.is_unit_source() {
+            difference.check_call(self.usage(moved)?, &call.location, impact);
+            return Ok(());
         }
 
-        if call.key.is_unit_source() {
-            let mut usage = root.read_unit_usage().ok_or(UNREADABLE_CALL)?;
-            if difference.may_lack_outputs() {
-                usage.outputs = self.outputs_read_from(context, root).ok_or(UNREADABLE_UNITS)?;
+        let mut usage = root.read_unit_usage().ok_or(SkipReason::UnreadableCall)?;
+        if difference.may_lack_outputs() {
+            match self.outputs_read_from(context, root) {
+                Some(outputs) => usage.outputs = outputs,
+                None => impact.skip(SkipReason::UnknownDependents, &call.location),
             }
-
-            let other_variables = || root.unit_variable_names(new);
-            findings.extend(difference.check_unit(&usage, &call.location, other_variables));
-        } else {
-            findings.extend(difference.check_call(self.usage(moved)?, &call.location));
         }
-        Ok(findings)
+
+        let other_variables = || root.unit_variable_names(new);
+        share_large_stack(|| {
+            difference.check_unit(&usage, &call.location, other_variables, impact)
+        });
+        Ok(())
     }
 
     /// What the `module` block of a call uses.
-    fn usage(&mut self, moved: &MovedCall<'_>) -> Result<&CallUsage, &'static str> {
+    fn usage(&mut self, moved: &MovedCall<'_>) -> Result<&CallUsage, SkipReason> {
         let root = moved.root;
         let dir = self.canonical_dir(parent_dir(&moved.call.location));
         let calls = self.callers.entry((dir, root.tool)).or_insert_with_key(|(dir, tool)| {
@@ -129,7 +157,10 @@ impl ImpactSearch {
         });
 
         // Calls in tests, stacks and generated files are not among these.
-        calls.get(&moved.name).filter(|usage| !usage.is_incomplete).ok_or(UNREADABLE_CALL)
+        calls
+            .get(&moved.name)
+            .filter(|usage| !usage.is_incomplete)
+            .ok_or(SkipReason::UnreadableCall)
     }
 
     /// The outputs of the source of `unit` that any unit of its repository reads, whether the run has
@@ -148,17 +179,30 @@ impl ImpactSearch {
         Some(own.map(|output| (output.name.clone(), output.location.clone())).collect())
     }
 
-    fn record(&mut self, change: &VersionChange, findings: Findings) {
-        for (finding, location) in findings {
-            // Several root modules reach a shared file by different paths.
-            let mut path = self.canonical_dir(parent_dir(&location));
-            path.extend(location.file.file_name());
-            let file = fs::to_slash_string(&fs::relative_path(&self.base_dir, &path));
-
-            let impact = self.impacts.entry(change.clone()).or_default();
-            let lines = impact.entry(finding).or_default();
-            lines.insert(FileLine { file, line: location.line });
+    fn record(&mut self, moved: &MovedCall<'_>, mut impact: CallImpact) {
+        for (finding, location) in impact.findings {
+            let line = self.file_line(&location);
+            let findings = self.impacts.findings.entry(moved.change.clone()).or_default();
+            findings.entry(finding).or_default().insert(line);
         }
+
+        for (reason, location) in impact.skipped {
+            let line = self.file_line(&location);
+            let package = Some(moved.change.package.clone());
+            let calls = self.impacts.not_compared.add(package, reason, moved.root_name);
+            calls.locations.insert(line);
+            if reason == SkipReason::UnknownValue {
+                calls.attributes.append(&mut impact.possibly_discarded);
+            }
+        }
+    }
+
+    fn file_line(&mut self, location: &Location) -> FileLine {
+        // Several root modules reach a shared file by different paths.
+        let mut path = self.canonical_dir(parent_dir(location));
+        path.extend(location.file.file_name());
+        let file = fs::to_slash_string(&fs::relative_path(&self.base_dir, &path));
+        FileLine { file, line: location.line }
     }
 
     fn canonical_dir(&mut self, dir: &Path) -> PathBuf {

@@ -348,7 +348,8 @@ mod tests {
 
         for (sent, is_too_much) in [("abc", false), ("abcd", true)] {
             fs::write(packs.join("tmp_pack_1").unchecked(), sent).unwrap();
-            let error = workspace.wait_for_limit(&LastActivity::now(), "clone").await;
+            let request = crate::silence::OpenRequest::none();
+            let error = workspace.wait_for_limit(&LastActivity::now(), &request, "clone").await;
             let is_large = error.to_string().ends_with("including its history");
             assert_eq!(is_large, is_too_much, "{error}");
         }

@@ -34,7 +34,7 @@ use crate::git::stderr::Stderr;
 use crate::git::trace::{GitLoginState, Trace};
 use crate::git::user_config::{ConfigEntry, parse_config_list};
 use crate::git::workspace::{GitWorkspace, dir_size};
-use crate::silence::record_response;
+use crate::silence::OpenRequest;
 
 /// Settings for every call. Nothing is synced to disk, since lost data can be fetched again.
 const BASE_CONFIG: [&str; 16] = [
@@ -317,6 +317,17 @@ impl GitWorkspace {
         }
     }
 
+    fn open_request(&self, kind: CommandKind) -> OpenRequest {
+        match kind {
+            CommandKind::Local => OpenRequest::none(),
+            CommandKind::Remote => OpenRequest::new(|| {
+                let repository = short_repository(self.address());
+                let name = repository.split_once("://").map_or(&*repository, |(_, name)| name);
+                name.split('/').next().unwrap_or(name).to_owned()
+            }),
+        }
+    }
+
     fn may_prompt(&self) -> bool {
         self.access.credentials == Some(GitCredentials::Interactive)
     }
@@ -361,6 +372,7 @@ impl GitWorkspace {
         };
         let mut git = git.map_err(no_git)?;
 
+        let request = self.open_request(kind);
         let last_activity = LastActivity::now();
         let stderr = Mutex::new(Stderr::default());
         let prompts = PromptMonitor {
@@ -382,7 +394,7 @@ impl GitWorkspace {
 
         let status = tokio::select! {
             status = work => status?,
-            error = self.wait_for_limit(&last_activity, &subcommand_name), if is_remote => return Err(error),
+            error = self.wait_for_limit(&last_activity, &request, &subcommand_name), if is_remote => return Err(error),
             error = Box::pin(prompts.run(&subcommand_name)), if is_remote => return Err(error),
         };
 
@@ -396,8 +408,8 @@ impl GitWorkspace {
         }
 
         if status.success() {
-            record_response();
             if is_remote {
+                request.record_response();
                 record_progress();
             }
             return Ok(());
@@ -469,6 +481,7 @@ impl GitWorkspace {
     pub(super) async fn wait_for_limit(
         &self,
         last_activity: &LastActivity,
+        request: &OpenRequest,
         subcommand_name: &str,
     ) -> GitError {
         let mut size = 0;
@@ -485,13 +498,13 @@ impl GitWorkspace {
 
             let current_responses = self.trace().last_exchange().responses;
             if std::mem::replace(&mut responses, current_responses) < current_responses {
-                record_response();
+                request.record_response();
             }
 
             if current_size != size {
                 // The first size is that of the empty repository.
                 if size > 0 {
-                    record_response();
+                    request.record_response();
                 }
                 size = current_size;
                 last_activity.touch();

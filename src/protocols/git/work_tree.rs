@@ -6,6 +6,7 @@
 
 use std::path::{Path, PathBuf};
 
+use ring::digest;
 use tokio::process::Command;
 
 use provender_foundation::fs::{self, DiskError};
@@ -44,6 +45,23 @@ pub struct WorkTree {
 /// The id of a file's content. Files with the same id are equal.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct BlobId(pub(super) String);
+
+impl BlobId {
+    /// Whether this is the id of `content`, as `git hash-object` computes it without any filter.
+    pub fn matches(&self, content: &[u8]) -> bool {
+        let is_sha256 = self.0.len() == 2 * digest::SHA256_OUTPUT_LEN;
+        let algorithm = if is_sha256 { &digest::SHA256 } else { &digest::SHA1_FOR_LEGACY_USE_ONLY };
+
+        let mut hasher = digest::Context::new(algorithm);
+        hasher.update(format!("blob {}\0", content.len()).as_bytes());
+        hasher.update(content);
+        let hash = hasher.finish();
+
+        let byte =
+            |index: usize| u8::from_str_radix(self.0.get(2 * index..2 * index + 2)?, 16).ok();
+        hash.as_ref().iter().enumerate().all(|(index, own)| byte(index) == Some(*own))
+    }
+}
 
 /// A file or a submodule that git tracks.
 #[derive(Debug, PartialEq, Eq)]

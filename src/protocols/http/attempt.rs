@@ -21,6 +21,7 @@ use crate::http::request_body::RequestBody;
 use crate::http::response::{GzipDecoder, header_str};
 use crate::http::response_details::{ResponseDetails, SentAuthentication, starts_like_web_page};
 use crate::http::transport_error::{TransportError, TransportErrorKind};
+use crate::silence::OpenRequest;
 
 pub(crate) struct OutgoingRequest<'a> {
     pub(crate) method: Method,
@@ -299,9 +300,10 @@ pub(crate) async fn receive_with_timeout<T>(
     url: &Url,
     timeout: Duration,
 ) -> Result<T, HttpError> {
+    let request = OpenRequest::new(|| host_and_port(url).unwrap_or_default());
     let source = match tokio::time::timeout(timeout, part).await {
         Ok(Ok(part)) => {
-            crate::silence::record_response();
+            request.record_response();
             return Ok(part);
         }
         Ok(Err(error)) => TransportError::from_reqwest(&error),

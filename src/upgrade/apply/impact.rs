@@ -5,8 +5,11 @@
 use std::sync::Arc;
 
 use provender_configuration::{DependencyGraph, GraphModule, ModuleFiles};
-use provender_project::{MovedCall, ResolvedRoot, VersionChange};
+use provender_project::{
+    CallPackage, DependencyAddr, MovedCall, ResolvedRoot, SkipReason, SkippedCall, VersionChange,
+};
 
+use crate::apply::releases::recorded_releases;
 use crate::candidates::{DependencyId, UpgradePlan};
 
 /// The user's own calls whose release differs between `plan.before` and `resolved`.
@@ -15,8 +18,7 @@ pub(super) fn moved_calls<'r>(
     resolved: &ResolvedRoot,
 ) -> Vec<MovedCall<'r>> {
     let modules = &resolved.required().graph.modules;
-    let after = plan.releases_in(resolved);
-    let mut before = plan.current_releases(&after);
+    let [mut before, after] = recorded_releases(plan, resolved);
 
     let mut calls = Vec::new();
     for (dependency, new) in after {
@@ -38,6 +40,7 @@ pub(super) fn moved_calls<'r>(
             providers.filter_map(|(addr, version)| Some((addr.clone(), version.clone().ok()?)));
         calls.push(MovedCall {
             root: &plan.root.module,
+            root_name: plan.root.name.as_deref(),
             call: resolved.calls()[key].call.clone(),
             name: written.name.clone(),
             old: old_files(plan, &id, &change),
@@ -47,6 +50,40 @@ pub(super) fn moved_calls<'r>(
         });
     }
     calls
+}
+
+/// The user's own calls that get another module than their lock entries have, and are not among the
+/// `moved` ones. The user has edited their sources, so the old module was not read.
+pub(super) fn edited_calls(
+    plan: &UpgradePlan<'_>,
+    resolved: &ResolvedRoot,
+    moved: &[MovedCall<'_>],
+) -> Vec<SkippedCall> {
+    let mut skipped = Vec::new();
+    for (key, _, written) in resolved.required().graph.calls() {
+        let package = resolved.calls().get(key).map(|called| &called.package);
+        let (Some(old), Some(CallPackage::Hashed(new))) = (resolved.locks().module(key), package)
+        else {
+            continue;
+        };
+
+        let is_same = old.hash == new.hash && old.directory == new.directory;
+        let is_moved = |other: &MovedCall<'_>| {
+            other.call.key == *key && other.root.dir == plan.root.module.dir
+        };
+        if !is_same
+            && !DependencyGraph::is_downloaded(&written.location)
+            && !moved.iter().any(is_moved)
+        {
+            skipped.push(SkippedCall {
+                package: Some(DependencyAddr::from_source(&written.source)),
+                reason: SkipReason::EditedSource,
+                root_name: plan.root.name.clone(),
+                location: Some(written.location.clone()),
+            });
+        }
+    }
+    skipped
 }
 
 /// The files of the release that the call had. `None` if that release is denied or unavailable, or

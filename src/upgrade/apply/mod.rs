@@ -2,11 +2,12 @@
 //!
 //! `locks` computes the new lock files, which downloads and hashes the providers. Only then does
 //! `write` change a file. `summary` collects the changes and the errors for the `report`,
-//! `impact` the calls that may break, and `changelog` what their publishers say.
+//! `releases` the versions before and after, `impact` the calls that may break, and `changelog` what their publishers say.
 
 mod changelog;
 mod impact;
 mod locks;
+mod releases;
 mod report;
 mod summary;
 mod write;
@@ -26,7 +27,7 @@ use provender_project::{
 };
 
 use crate::apply::changelog::read_changelogs;
-use crate::apply::impact::moved_calls;
+use crate::apply::impact::{edited_calls, moved_calls};
 use crate::apply::locks::{NewLocks, prepare_locks};
 use crate::apply::summary::{
     downgrade_hint, report_locks, sharing_roots, summarize_roots, version_changes,
@@ -130,12 +131,15 @@ async fn upgrade_roots(
     let moved: Vec<_> = (locks.iter())
         .flat_map(|(index, lock)| moved_calls(&plans[*index], &lock.state.resolved))
         .collect();
+    let edited = (locks.iter())
+        .flat_map(|(index, lock)| edited_calls(&plans[*index], &lock.state.resolved, &moved))
+        .collect();
 
     Ok(UpgradeReport {
         files,
         dir: request.context.dir.clone(),
         changes: version_changes(plans, &locks),
-        impacts: find_impacts(request.context, &moved),
+        impacts: find_impacts(request.context, &moved, edited),
         changelogs: if needs_details { read_changelogs(&moved) } else { BTreeMap::new() },
         constraint_changes: plans.iter().flat_map(UpgradePlan::constraint_changes).collect(),
         candidates: plans.iter().flat_map(UpgradePlan::candidates).collect(),

@@ -9,7 +9,7 @@ use serde::{Serialize, Serializer};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_packages::report::{WriteMode, pluralize};
 use provender_project::{
-    DependencyRelease, FindingRow, Impacts, RunSummary, VersionChange, VersionChanges,
+    DependencyRelease, FindingRow, Impacts, NotCompared, RunSummary, VersionChange, VersionChanges,
 };
 
 use crate::apply::changelog::Changelog;
@@ -80,6 +80,9 @@ impl UpgradeReport {
 #[derive(Serialize, JsonSchema)]
 struct UpgradeDocument<'r> {
     upgrades: Vec<UpgradeRow<'r>>,
+    /// The changed calls that were not compared, or only in part, for each package and reason.
+    #[serde(skip_serializing_if = "NotCompared::is_empty")]
+    not_compared: &'r NotCompared,
     /// The configuration files.
     edited_files: Vec<String>,
     held_back: Vec<HeldBackRow<'r>>,
@@ -118,11 +121,12 @@ impl Serialize for UpgradeReport {
             old: change.old.as_ref(),
             new: change.new.as_ref(),
             roots: &details.roots,
-            findings: FindingRow::for_change(&self.impacts, change),
+            findings: FindingRow::for_change(&self.impacts.findings, change),
         });
 
         let document = UpgradeDocument {
             upgrades: upgrades.collect(),
+            not_compared: &self.impacts.not_compared,
             edited_files: self.files.iter().map(|file| file.path_from(&self.dir)).collect(),
             held_back: self.held_back_rows(),
             roots: &self.roots,

@@ -6,11 +6,12 @@ use provender_foundation::diagnostic::{Diagnostic, Hint, Suggestion, hint, warni
 use provender_packages::provider::ProviderDownloader;
 use provender_packages::report::WriteMode;
 use provender_project::{
-    DependencyAddr, LockPlan, ResolvedCall, ResolvedRoot, RunSummary, VersionChange,
-    VersionChanges, report_moves, report_written_locks,
+    DependencyAddr, LockPlan, RunSummary, VersionChange, VersionChanges, report_moves,
+    report_written_locks,
 };
 
 use crate::apply::locks::NewLocks;
+use crate::apply::releases::{recorded_releases, unrecorded_calls};
 use crate::candidates::{DeniedRun, UpgradePlan, UpgradePlanner, UpgradeRequest, release_changes};
 
 /// Prints what has happened to the lock files, or in a dry run which of them would move.
@@ -27,22 +28,11 @@ pub(super) fn report_locks(
     }
 
     report_written_locks(&states.collect::<Vec<_>>(), cache);
-    if locks.values().any(|lock| keeps_installed_module(&lock.state.resolved)) {
+    if locks.values().any(|lock| unrecorded_calls(&lock.state.resolved).next().is_some()) {
         reporter.note(
             "note: without a module lock, nothing records the new version of a module whose constraint allows the installed one; run `provender lock`, then this command again",
         );
     }
-}
-
-/// Whether a module has got a new version that neither a lock entry nor its constraint demands.
-fn keeps_installed_module(resolved: &ResolvedRoot) -> bool {
-    let is_kept = |called: &ResolvedCall| {
-        let Some(installed) = &called.installed else { return false };
-        let constraints = called.call.constraints.as_ref();
-        called.version != called.installed
-            && constraints.is_none_or(|allowed| allowed.allows(installed))
-    };
-    resolved.locks().modules.is_none() && resolved.calls().values().any(is_kept)
 }
 
 /// The versions that `locks` change. Warns if a new module needs a newer Terraform or OpenTofu.
@@ -50,8 +40,8 @@ pub(super) fn version_changes(plans: &[UpgradePlan<'_>], locks: &NewLocks<'_>) -
     let mut changes = VersionChanges::default();
     for (&index, lock) in locks {
         let plan = &plans[index];
-        let after = plan.releases_in(&lock.state.resolved);
-        let mut changed = release_changes(plan.current_releases(&after), after);
+        let [before, after] = recorded_releases(plan, &lock.state.resolved);
+        let mut changed = release_changes(before, after);
         changed.retain(|change| !leaves_entry(change, lock));
         changes.extend(index, plan.root.name.as_deref(), changed);
 

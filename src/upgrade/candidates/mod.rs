@@ -64,6 +64,7 @@ pub use promotion::KeptVersions;
 pub(crate) use promotion::PromotionSource;
 pub use report::{ConstraintChange, UpgradeCandidates};
 pub(crate) use report::{release_changes, warn_about_unknown_constraints};
+pub(crate) use resolution::ResolvedReleases;
 pub use selection::UpgradeTargets;
 pub(crate) use selection::{names_package, not_required};
 pub(crate) use sources::ReleaseLists;

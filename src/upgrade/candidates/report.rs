@@ -1,6 +1,6 @@
 //! The result of a plan as one row for each dependency.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -279,9 +279,21 @@ impl UpgradePlan<'_> {
 
     /// The releases before the upgrade. For the dependencies of a module that could not be read then,
     /// such as a denied one, the lock files stand in if `after` still has them.
-    pub(crate) fn current_releases(&self, after: &ResolvedReleases) -> ResolvedReleases {
+    pub(crate) fn current_releases(
+        &self,
+        after: &ResolvedReleases,
+        resolved: &ResolvedRoot,
+    ) -> ResolvedReleases {
         let mut releases = self.initial.locked_releases.clone();
-        releases.retain(|key, _| after.contains_key(key));
+        // What `after` lacks was dropped, unless it may be in a module that is still unread.
+        if !resolved.required().unresolved.is_empty() {
+            releases.retain(|key, _| after.contains_key(key));
+        }
+
+        // The lock file may spell the package of a call in another way.
+        let mut dependencies = BTreeSet::from_iter(self.before.dependencies.keys());
+        dependencies.extend(after.keys().map(|(id, _)| id));
+        releases.retain(|key, _| after.contains_key(key) || !dependencies.contains(&key.0));
 
         releases.extend(self.before.dependencies.values().map(|dependency| {
             ((dependency.id.clone(), dependency.package.clone()), dependency.current.clone())

@@ -75,6 +75,8 @@ mod terragrunt_stacks;
 #[cfg(target_os = "linux")]
 mod terragrunt_state;
 #[cfg(unix)]
+mod type_changes;
+#[cfg(unix)]
 mod unusual_packages;
 mod unusual_releases;
 mod verify;

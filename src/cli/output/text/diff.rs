@@ -1,5 +1,5 @@
-//! The changes between two revisions: one line for each package with its findings, and a sentence for
-//! what `diff` cannot see.
+//! The changes between two revisions: one line for each package, a sentence for what `diff` cannot see,
+//! and then the findings.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use provender_packages::report::pluralize;
 use provender_project::{ChangeKind, DiffReport};
 
 use crate::output::abbreviation::format_long_list;
-use crate::output::impact::{finding_lines, with_impacts};
+use crate::output::impact::{finding_lines, not_compared_lines, with_impacts};
 use crate::output::markdown::{ReleaseDetails, changes_table, code, with_paragraphs};
 use crate::output::version_change::{
     Quote, change_mark, describe_change, in_roots, literal, new_hashes_sentence,
@@ -25,7 +25,6 @@ impl Report for DiffReport {
                 let mark = change_mark(change.kind()).map(|mark| format!(" ({mark})"));
                 let roots = in_roots(&details.roots, literal);
                 lines.push(describe_change(change) + &mark.unwrap_or_default() + &roots);
-                lines.extend(self.changes.impacts.get(change).into_iter().flat_map(finding_lines));
             }
         }
         lines.extend(new_hashes_sentence(&changes, literal));
@@ -35,6 +34,8 @@ impl Report for DiffReport {
             printer.summary("no locked package has changed");
         }
         lines.extend(unlocked_sentences(self, literal));
+        lines.extend(not_compared_lines(&self.not_compared));
+        lines.extend(finding_lines(&self.changes.findings));
 
         printer.messages(lines);
     }
@@ -53,7 +54,12 @@ impl Report for DiffReport {
 
         let table = changes_table(&changes, ReleaseDetails::Omitted);
         let table = with_paragraphs(table, sentences);
-        printer.output(with_impacts(table, &self.changes.impacts, &BTreeMap::new()));
+        printer.output(with_impacts(
+            table,
+            &self.changes.findings,
+            &self.not_compared,
+            &BTreeMap::new(),
+        ));
     }
 
     fn errors(&self) -> Vec<Diagnostic> {
@@ -79,13 +85,6 @@ fn unlocked_sentences(report: &DiffReport, quote: Quote) -> Vec<String> {
         let names =
             if roots == &["."] { "this root module".to_owned() } else { format_long_list(&names) };
         sentences.push(format!("no module lock, so not compared: {modules} of {names}"));
-    }
-
-    if !report.calls_not_compared.is_empty() {
-        let roots = in_roots(&report.calls_not_compared, quote);
-        sentences.push(format!(
-            "not compared: the calls of changed modules{roots}, which are unreadable or not checked out"
-        ));
     }
     sentences
 }

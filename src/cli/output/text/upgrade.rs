@@ -5,14 +5,14 @@ use std::path::Path;
 
 use provender_foundation::diagnostic::{Diagnostic, notice};
 use provender_packages::report::{WriteMode, format_names, pluralize};
-use provender_project::{ChangeDetails, VersionChange};
+use provender_project::{ChangeDetails, Impacts, VersionChange};
 use provender_upgrade::{
     ConstraintChange, EditedFile, UpgradeCandidates, UpgradeReport, UpgradeTarget,
 };
 
 use crate::output::Report;
 use crate::output::abbreviation::{format_long_list, is_verbose};
-use crate::output::impact::{finding_lines, with_impacts};
+use crate::output::impact::{finding_lines, not_compared_lines, with_impacts};
 use crate::output::lines::{Lines, sanitize_line};
 use crate::output::markdown::{
     ReleaseDetails, changes_table, error_blocks, held_back_list, list_item,
@@ -39,7 +39,7 @@ impl Report for UpgradeReport {
                     print_diff(printer, file, &self.dir);
                 }
                 // Stdout is reserved for the diff.
-                printer.note_result(result_lines(self));
+                printer.note_result([result_lines(self), impact_lines(self)].concat());
             }
         }
     }
@@ -47,6 +47,7 @@ impl Report for UpgradeReport {
     fn print_summary(&self, printer: &Printer) {
         if self.write_mode == WriteMode::Write {
             self.roots.print_summary(printer);
+            printer.summary(Lines::from_iter(impact_lines(self)));
         }
     }
 
@@ -55,10 +56,11 @@ impl Report for UpgradeReport {
         // The warnings of `print_blockers` have their own lists.
         let warnings = printer.take_warnings();
         print_blockers(self, printer);
-        printer.note_result(result_lines(self));
+        printer.note_result([result_lines(self), impact_lines(self)].concat());
 
         // Without a change, there is no pull request to describe.
-        if self.changes.0.is_empty() {
+        let Impacts { findings, not_compared } = &self.impacts;
+        if self.changes.0.is_empty() && not_compared.is_empty() {
             return;
         }
 
@@ -76,7 +78,7 @@ impl Report for UpgradeReport {
                 lines.extend(list);
             }
         }
-        printer.output(with_impacts(lines, &self.impacts, &self.changelogs));
+        printer.output(with_impacts(lines, findings, not_compared, &self.changelogs));
     }
 
     fn errors(&self) -> Vec<Diagnostic> {
@@ -143,17 +145,16 @@ fn new_major_versions(rows: &[&UpgradeCandidates]) -> Vec<String> {
     Vec::from_iter(releases)
 }
 
-/// The changed versions with what they break, the changed constraints, and the edited files.
-fn result_lines(report: &UpgradeReport) -> Vec<String> {
-    // The changes with findings need the reader, so they come last.
-    let mut changes = Vec::from_iter(&report.changes.0);
-    changes.sort_by_key(|(change, _)| report.impacts.contains_key(change));
+/// What the changes mean for the user's calls. It needs the reader, so it comes last.
+fn impact_lines(report: &UpgradeReport) -> Vec<String> {
+    [not_compared_lines(&report.impacts.not_compared), finding_lines(&report.impacts.findings)]
+        .concat()
+}
 
-    let mut lines = Vec::new();
-    for (change, details) in changes {
-        lines.push(change_line(change, details));
-        lines.extend(report.impacts.get(change).into_iter().flat_map(finding_lines));
-    }
+/// The changed versions, the changed constraints, and the edited files.
+fn result_lines(report: &UpgradeReport) -> Vec<String> {
+    let changes = report.changes.0.iter();
+    let mut lines: Vec<_> = changes.map(|(change, details)| change_line(change, details)).collect();
     if lines.is_empty() {
         lines.push("no version changes".to_owned());
     }

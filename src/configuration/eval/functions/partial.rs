@@ -95,7 +95,9 @@ pub(crate) fn merge(arguments: &[Value]) -> EvalResult {
     }
 
     Ok(match open {
-        Some(reason) => Unknown::Object { reason: reason.clone(), members }.into(),
+        Some(reason) => {
+            Unknown::Object { reason: reason.clone(), members, has_all_values: false }.into()
+        }
         None => Value::object(members),
     })
 }

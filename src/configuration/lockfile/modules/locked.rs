@@ -17,7 +17,7 @@ pub struct ModuleLock {
 }
 
 /// The module that a call resolved to.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct LockedModule {
     /// The source of the call, with the real host in place of an alias.
     pub source: ModuleSourceId,

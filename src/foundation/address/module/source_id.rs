@@ -12,7 +12,7 @@ use crate::secret::without_credentials;
 /// It is the normal form without the login and the getters' credentials. Known selectors such as
 /// `ref` keep their values. Any other value may be a token or a version, and is `***`. If two
 /// sources differ but have the same id, only a download shows whether they have the same package.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct ModuleSourceId(String);
 
 impl ModuleSourceId {

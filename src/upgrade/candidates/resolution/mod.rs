@@ -7,7 +7,8 @@ mod declared;
 mod git;
 mod versions;
 
+pub(crate) use declared::ResolvedReleases;
 pub(super) use declared::{
     DeclaredDependency, DependencyReader, OriginalDeclarations, ResolvedDependencies,
-    ResolvedReleases, locked_releases, unresolved_constraints,
+    locked_releases, unresolved_constraints,
 };

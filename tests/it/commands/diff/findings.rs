@@ -39,7 +39,7 @@ fn raise_version(fixture: &Fixture) -> String {
 #[track_caller]
 fn diff_findings(fixture: &Fixture, arguments: &[&str]) -> Vec<String> {
     let outcome = fixture.cx.run(["diff", "--json"].iter().chain(arguments)).expect_code(0);
-    finding_lines(&outcome.result()["changes"])
+    finding_lines(&outcome.result(), "changes")
 }
 
 #[test]
@@ -66,7 +66,7 @@ fn packages_come_from_the_cache_or_else_from_their_origin() {
     assert_eq!(diff_findings(&fixture, &["--offline"]), [LOST_ARGUMENT]);
 
     fs::remove_dir_all(fixture.cx.cache()).unwrap();
-    let not_compared = "not_compared the new version was not read main.tf:1";
+    let not_compared = "not_compared new_version_not_read main.tf:1";
     assert_eq!(diff_findings(&fixture, &["--offline"]), [not_compared]);
     assert_eq!(diff_findings(&fixture, &[]), [LOST_ARGUMENT]);
 }
@@ -78,10 +78,7 @@ fn host_that_does_not_answer_fails_nothing() {
     fs::remove_dir_all(fixture.cx.cache()).unwrap();
     fixture.registry.fault(NEW_PACKAGE, Fault::Stall { after: 10 });
 
-    assert_eq!(
-        diff_findings(&fixture, &[]),
-        ["not_compared the new version was not read main.tf:1"]
-    );
+    assert_eq!(diff_findings(&fixture, &[]), ["not_compared new_version_not_read main.tf:1"]);
 }
 
 #[test]
@@ -104,7 +101,7 @@ fn denied_old_version_is_not_downloaded() {
     fs::remove_dir_all(fixture.cx.cache()).unwrap();
     fixture.registry.clear_requests();
 
-    let not_compared = "not_compared the old version was not read main.tf:1";
+    let not_compared = "not_compared old_version_not_read main.tf:1";
     assert_eq!(diff_findings(&fixture, &[]), [LOST_ARGUMENT, not_compared]);
     assert_has(&fixture.registry.request_lines().concat(), &[NEW_PACKAGE], &["1.0.0"]);
 }
@@ -120,7 +117,7 @@ fn calls_are_compared_if_the_new_revision_is_checked_out() {
     assert_eq!(diff_findings(&fixture, &["raised~1", "raised"]), [LOST_ARGUMENT]);
 
     git(&dir, &["checkout", "--quiet", "raised~1"]);
-    assert_eq!(diff_findings(&fixture, &["raised~1", "raised"]), [""; 0]);
+    assert_eq!(diff_findings(&fixture, &["raised~1", "raised"]), ["not_compared not_checked_out"]);
     assert_has(&fixture.run(["diff", "raised~1", "raised"]).to_string(), &["not compared"], &[]);
 }
 

@@ -1,6 +1,8 @@
 //! `diff`: the lock files of two revisions. These tests run offline, since their sources do not exist.
 
 mod findings;
+#[cfg(unix)]
+mod not_compared;
 
 use std::fs;
 
@@ -126,8 +128,10 @@ fn screen_has_changed_hashes_first_and_fits_80_columns() {
     new hashes for hashicorp/tls in envs/dev, envs/prod, envs/staging and 1
       more; only `provender check` verifies them
     no module lock, so not compared: the remote modules of legacy
-    not compared: the calls of changed modules in envs/dev, envs/prod,
-      envs/staging and 1 more, which are unreadable or not checked out
+    not compared: github.com/acme/network in envs/dev, envs/prod,
+      envs/staging and 1 more: the calls are unreadable or not checked out
+    not compared: gitlab.com/acme/dns/zone in dns: the calls are unreadable or
+      not checked out
     ");
 }
 
@@ -148,7 +152,9 @@ fn markdown_has_marks_and_links() {
 
     no module lock, so not compared: the remote modules of `legacy`
 
-    not compared: the calls of changed modules in `envs/dev`, `envs/prod`, `envs/staging` and 1 more, which are unreadable or not checked out
+    not compared: `github.com/acme/network` in `envs/dev`, `envs/prod`, `envs/staging` and 1 more: the calls are unreadable or not checked out
+
+    not compared: `gitlab.com/acme/dns/zone` in `dns`: the calls are unreadable or not checked out
     ");
 }
 
@@ -227,7 +233,7 @@ fn new_name_or_spelling_does_not_hide_a_moved_tag() {
         write_modules(&cx, ".", &entries);
 
         let text = diff_text(&cx, &[]);
-        let changes = text.split("not compared: the calls").next().unwrap();
+        let changes = text.split("not compared:").next().unwrap();
         assert_eq!(changes, expected, "{entries:?}");
     }
 }
@@ -623,17 +629,14 @@ fn commit_pin_has_the_version_in_its_comment() {
 
     assert_snapshot!(diff_text(&cx, &[]) + &diff_text(&cx, &["--format", "markdown"]), @"
     ~ github.com/acme/network v1.9.0@aaaaaaa -> v2.0.0@bbbbbbb (major)
-      not compared: the new version was not read (main.tf:1)
     ~ github.com/acme/network v3.0.0@ccccccc -> ddddddd
-    **Check these calls before you merge:**
-
-    - `github.com/acme/network` from `v1.9.0@aaaaaaa` to `v2.0.0@bbbbbbb`
-      - not compared: the new version was not read (`main.tf:1`)
-
+    not compared: github.com/acme/network (main.tf:1): the new version was not read
     | Package | Old | New | Root modules |
     |---|---|---|---|
     | `github.com/acme/network` | `v1.9.0@aaaaaaa` | `v2.0.0@bbbbbbb` **major** ([compare](https://github.com/acme/network/compare/aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa...bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb)) | `.` |
     | `github.com/acme/network` | `v3.0.0@ccccccc` | `ddddddd` ([compare](https://github.com/acme/network/compare/cccccccccccccccccccccccccccccccccccccccc...dddddddddddddddddddddddddddddddddddddddd)) | `.` |
+
+    not compared: `github.com/acme/network` (`main.tf:1`): the new version was not read
     ");
 }
 
@@ -657,6 +660,6 @@ fn major_step_is_marked_across_a_move_to_the_other_tool() {
     ~ registry.opentofu.org/hashicorp/aws 5.0.0 -> 6.0.0 (major)
     ~ registry.opentofu.org/acme/vpc/aws 1.0.0 -> 2.0.0 (major)
     moved 3 packages to the other tool's registry, with new hashes
-    not compared: the calls of changed modules, which are unreadable or not checked out
+    not compared: registry.opentofu.org/acme/vpc/aws: the calls are unreadable or not checked out
     ");
 }

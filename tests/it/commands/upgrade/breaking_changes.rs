@@ -80,24 +80,31 @@ pub(super) fn unit(rest: &str) -> String {
 pub(crate) fn findings(fixture: &Fixture, options: &[&str]) -> Vec<String> {
     let arguments = [&["--major", "--dry-run", "--json"], options].concat();
     let result = run_upgrade(fixture, &arguments).expect_code(0).result();
-    finding_lines(&result["upgrades"])
+    assert_ne!(result["upgrades"], json!([]));
+    finding_lines(&result, "upgrades")
 }
 
-/// The findings in the JSON `rows` of changed versions.
+/// The findings in the list `rows` of a JSON `result`, followed by the calls that were not compared.
 #[track_caller]
-pub(crate) fn finding_lines(rows: &Value) -> Vec<String> {
-    let rows = rows.as_array().unwrap();
-    assert!(!rows.is_empty());
+pub(crate) fn finding_lines(result: &Value, rows: &str) -> Vec<String> {
+    let rows = result[rows].as_array().unwrap().iter();
+    let findings = rows.filter_map(|row| row["findings"].as_array()).flatten();
+    let findings =
+        findings.map(|finding| (format!("{} {}", finding["kind"], finding["name"]), finding));
+
+    let skipped = result["not_compared"].as_array().into_iter().flatten().map(|calls| {
+        let attributes =
+            calls.get("attributes").map(|paths| format!(" {paths}")).unwrap_or_default();
+        (format!("not_compared {}{attributes}", calls["reason"]), calls)
+    });
 
     let mut lines = Vec::new();
-    for finding in rows.iter().filter_map(|row| row["findings"].as_array()).flatten() {
-        let subject = finding.get("name").unwrap_or(&finding["message"]);
-        for at in finding["locations"].as_array().unwrap() {
-            let line = format!("{} {subject} {}:{}", finding["kind"], at["file"], at["line"]);
-            lines.push(line.replace('"', ""));
-        }
+    for (subject, row) in findings.chain(skipped) {
+        let locations = row["locations"].as_array().unwrap();
+        lines.extend(locations.is_empty().then(|| subject.clone()));
+        lines.extend(locations.iter().map(|at| format!("{subject} {}:{}", at["file"], at["line"])));
     }
-    lines
+    lines.iter().map(|line| line.replace('"', "")).collect()
 }
 
 pub(super) fn markdown(fixture: &Fixture) -> Outcome {
@@ -162,15 +169,17 @@ fn every_format_names_what_breaks() {
     --- stdout
     + registry.example.test/acme/net 1.0.0
     ~ registry.example.test/acme/far/any 1.0.0 -> 2.0.0 (major)
+    edited main.tf
+    wrote .terraform.lock.hcl
+    wrote .provender.lock.hcl
+    locked 1 provider package (1.3 KiB) and 1 module
+    5 findings in your calls:
+    registry.example.test/acme/far/any from 1.0.0 to 2.0.0
       argument cluster_name is gone (main.tf:4)
       input subnet_ids is now required (main.tf:1)
       output cluster_url is gone (main.tf:7)
       provider configuration net.peer must now be passed (main.tf:1)
       argument node_size is deprecated: `Use nodes.` (main.tf:5)
-    edited main.tf
-    wrote .terraform.lock.hcl
-    wrote .provender.lock.hcl
-    locked 1 provider package (1.3 KiB) and 1 module
     --- stderr
     ");
 
@@ -324,7 +333,7 @@ fn without_the_old_version_a_call_is_compared_with_the_new_one() {
         "removed_argument cluster_name main.tf:4",
         "missing_input subnet_ids main.tf:1",
         "missing_provider net.peer main.tf:1",
-        "not_compared the old version was not read main.tf:1",
+        "not_compared old_version_not_read main.tf:1",
     ];
 
     fixture.cx.write("main.tf", text.replace("1.0.0", "2.0.0"));
@@ -342,7 +351,7 @@ fn call_in_a_test_is_reported_as_not_compared() {
     let module = call("far", "").replace(" \"far\"", "");
     fixture.cx.write("a.tftest.hcl", format!("run \"far\" {{\n{module}}}\n"));
 
-    assert_eq!(findings(&fixture, &[]), ["not_compared the call cannot be read a.tftest.hcl:2"]);
+    assert_eq!(findings(&fixture, &[]), ["not_compared unreadable_call a.tftest.hcl:2"]);
 }
 
 #[test]
@@ -377,7 +386,7 @@ fn unit_says_if_its_inputs_cannot_be_computed() {
         findings(&fixture, &[]),
         [
             "ignored_input cluster_name terragrunt.hcl:4",
-            "not_compared some names in `inputs` cannot be computed terragrunt.hcl:2",
+            "not_compared unknown_input_names terragrunt.hcl:2",
         ]
     );
 }

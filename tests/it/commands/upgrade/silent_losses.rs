@@ -2,10 +2,12 @@
 
 use provender_test_support::fixtures::basic::{Fixture, required_providers};
 use provender_test_support::fixtures::names::HOST;
-use provender_test_support::fixtures::upgrade::run_upgrade;
+use provender_test_support::fixtures::upgrade::{publish_module_releases, run_upgrade};
 use provender_test_support::repository::git_init;
 
-use super::breaking_changes::{call, findings, unit, with_releases};
+use super::breaking_changes::{call, finding_lines, findings, unit, with_releases};
+
+const UNKNOWN: &str = "not_compared unknown_value [dbs[*].ssl]";
 
 /// A module whose databases lose `ssl`, and get a required `tier`.
 fn with_changed_attributes() -> Fixture {
@@ -29,11 +31,17 @@ fn attributes_of_a_call_are_compared_where_they_are_known() {
         ),
         ("{ a = { ssl = data.a.b.c, tier = data.a.b.d } }", &["discarded_attribute dbs[*].ssl"]),
         ("{ (var.name) = { ssl = true, tier = \"x\" } }", &["discarded_attribute dbs[*].ssl"]),
-        ("{ a = { (var.name) = \"x\", ssl = true } }", &["discarded_attribute dbs[*].ssl"]),
+        (
+            "{ a = { (var.name) = \"x\", ssl = true } }",
+            &["discarded_attribute dbs[*].ssl", UNKNOWN],
+        ),
         ("local.dbs", &["discarded_attribute dbs[*].ssl"]),
         ("{ a = { size = 1 } }", &["missing_attribute dbs[*].tier"]),
         ("{ ssl = { size = 1, tier = \"x\" } }", &[]),
-        ("data.a.b.c", &[]),
+        ("data.a.b.c", &[UNKNOWN]),
+        ("{ a = each.value }", &[UNKNOWN]),
+        ("merge(var.dbs, { a = { tier = \"x\" } })", &[UNKNOWN]),
+        ("{ for name in var.names : name => { ssl = true } }", &[UNKNOWN]),
     ] {
         fixture.cx.write("main.tf", call("far", &format!("dbs = {value}\n")) + locals);
 
@@ -58,6 +66,63 @@ fn discarded_attribute_of_a_unit_is_named_in_the_file_that_sets_it() {
     let own = "inputs = { dbs = { a = { tier = \"y\" } } }\n";
     fixture.cx.write("app/terragrunt.hcl", unit(&format!("{include}{own}")));
     assert_eq!(findings(&fixture, &["--root", "app"]), [""; 0]);
+}
+
+#[test]
+fn input_of_a_unit_may_be_text_or_unknown() {
+    let fixture = with_changed_attributes();
+
+    for (inputs, expected) in [
+        (
+            r#"{ dbs = jsonencode({ a = { ssl = true, tier = "x" } }) }"#,
+            "discarded_attribute dbs[*].ssl terragrunt.hcl:4",
+        ),
+        (r#"{ dbs = { (get_env("STAGE", "dev")) = {} } }"#, &format!("{UNKNOWN} terragrunt.hcl:4")),
+        ("dependency.a.outputs", &format!("{UNKNOWN} terragrunt.hcl:2")),
+    ] {
+        fixture.cx.write("terragrunt.hcl", unit(&format!("inputs = {inputs}\n")));
+        assert_eq!(findings(&fixture, &[]), [expected], "{inputs}");
+    }
+}
+
+#[test]
+fn findings_follow_the_repair_of_a_reshaped_argument() {
+    let old = "variable \"disk\" { type = list(any) }";
+    let new = "variable \"disk\" { type = object({ size = optional(number) }) }";
+    let fixture = with_releases(&[("main.tf", old)], &[("main.tf", new)]);
+
+    for (value, expected) in [
+        ("[{ volume_size = 50 }]", &["needs_map disk main.tf:4"][..]),
+        ("{ volume_size = 50 }", &["discarded_attribute disk.volume_size main.tf:4"]),
+        ("{ size = 50 }", &[]),
+    ] {
+        fixture.cx.write("main.tf", call("far", &format!("disk = {value}\n")));
+        assert_eq!(findings(&fixture, &[]), expected, "{value}");
+    }
+}
+
+#[test]
+fn unknown_value_is_quiet_if_its_type_has_lost_nothing() {
+    let variable = |ty| format!("variable \"dbs\" {{ type = {ty} }}");
+    let old = variable("list(object({ a = any }))");
+    let new = variable("set(object({ a = any, b = optional(any) }))");
+    let fixture = with_releases(&[("main.tf", &old)], &[("main.tf", &new)]);
+    fixture.cx.write("main.tf", call("far", "dbs = var.dbs\n"));
+
+    assert_eq!(findings(&fixture, &[]), [""; 0]);
+}
+
+#[test]
+fn source_that_was_edited_after_locking_is_not_compared() {
+    let fixture = with_changed_attributes();
+    publish_module_releases(&fixture, "fork", &[("1.0.0", "")]);
+    fixture.cx.write("main.tf", call("far", ""));
+    fixture.run(["lock"]).expect_code(0);
+    fixture.cx.write("main.tf", call("far", "").replace("acme/far", "acme/fork"));
+
+    let result = run_upgrade(&fixture, &["--json"]).expect_code(0).result();
+
+    assert_eq!(finding_lines(&result, "upgrades"), ["not_compared edited_source main.tf:3"]);
 }
 
 #[test]
