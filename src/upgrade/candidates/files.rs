@@ -272,6 +272,19 @@ impl ConfigFile {
     }
 }
 
+/// Whether the canonical `path` is in a submodule of the repository in `top`. A commit of that
+/// repository records only the commit of a submodule, and none of its edits.
+pub(super) fn is_in_submodule(top: &Path, path: &Path) -> bool {
+    let mut dirs = path.ancestors().take_while(|dir| *dir != top && dir.starts_with(top));
+
+    // A submodule that was added from an existing clone keeps its directory `.git`.
+    top.join(".git").exists()
+        && dirs.any(|dir| {
+            let git = dir.join(".git");
+            git.is_file() || (git.is_dir() && top.join(".gitmodules").exists())
+        })
+}
+
 /// The user's files that call a module or require a provider, and the others of their modules, which
 /// may have the version in a local.
 pub(super) fn files_with_versions(graph: &DependencyGraph) -> BTreeSet<PathBuf> {

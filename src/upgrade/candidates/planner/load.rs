@@ -3,12 +3,17 @@
 //! This runs for the root modules as they are, and again after each trial resolution, since a new
 //! module release may bring other dependencies.
 
+use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use futures_util::{FutureExt, StreamExt, stream};
 
+use provender_foundation::diagnostic::notice;
+use provender_packages::report::format_names;
 use provender_project::{ResolvedRoot, VersionOverrides};
+use provender_settings::find_repository_root;
 
+use crate::candidates::files::is_in_submodule;
 use crate::candidates::planner::UpgradePlanner;
 use crate::candidates::planner::root::InitialState;
 use crate::candidates::promotion::select_for_promotion;
@@ -26,12 +31,13 @@ struct PendingResolution {
 impl UpgradePlanner<'_> {
     /// Resolves and loads the root modules as they are before the upgrade.
     pub(super) async fn load_current(&mut self) {
-        let roots = self.request.roots.iter();
+        let indices = self.roots_outside_submodules();
+        let roots = indices.iter().map(|index| &self.request.roots[*index]);
         let inputs: Vec<_> =
             roots.map(|root| (root.clone(), VersionOverrides::default())).collect();
 
         let mut readable = Vec::new();
-        for (index, result) in self.resolve_modules(&inputs).await.into_iter().enumerate() {
+        for (index, result) in indices.into_iter().zip(self.resolve_modules(&inputs).await) {
             match result {
                 Ok(resolved) => {
                     self.roots[index].initial = InitialState::new(&resolved);
@@ -50,6 +56,32 @@ impl UpgradePlanner<'_> {
         for plan in &mut self.roots {
             plan.before = Rc::clone(&plan.latest);
         }
+    }
+
+    /// The indices of the root modules, without those that a search has found in a git submodule. No
+    /// commit could hold their lock files.
+    fn roots_outside_submodules(&self) -> Vec<usize> {
+        let context = self.request.context;
+        let top =
+            find_repository_root(&context.dir, None).filter(|_| context.settings.is_recursive);
+
+        let mut indices = Vec::new();
+        let mut skipped = BTreeSet::new();
+        for (index, root) in self.request.roots.iter().enumerate() {
+            if top.as_ref().is_some_and(|top| is_in_submodule(top, root.module.repository.dir())) {
+                skipped.insert(
+                    root.name.clone().unwrap_or_else(|| root.module.dir.display().to_string()),
+                );
+            } else {
+                indices.push(index);
+            }
+        }
+
+        if !skipped.is_empty() {
+            let names = format_names(&skipped);
+            notice!("skipping {names}: a git submodule is upgraded in its own repository");
+        }
+        indices
     }
 
     /// Replaces the latest resolution of each of these root modules.

@@ -23,7 +23,7 @@ use provender_project::{
 
 use crate::candidates::blocker::UpgradeBlocker;
 use crate::candidates::dependency::{Constraint, Dependency, DependencyId, Editability};
-use crate::candidates::files::{ConfigFiles, VersionSpans, find_in_query};
+use crate::candidates::files::{ConfigFiles, VersionSpans, find_in_query, is_in_submodule};
 use crate::candidates::selection::UpgradeTargets;
 
 /// The parts of a `ResolvedRoot` that the upgrade planner keeps between its rounds.
@@ -371,6 +371,10 @@ impl DependencyReader<'_> {
         let local = spans.as_ref().and_then(|spans| spans.local.as_ref());
         let line = local.map_or(line, |local| Location::new(&file.path, local.line));
         let refuse = |cause, remedy| UpgradeBlocker::uneditable(&line, cause, remedy);
+        if is_in_submodule(self.root.repository.dir(), &file.path) {
+            let remedy = "upgrade it in its own repository, then update the submodule";
+            return Err(refuse("it is in a git submodule", Some(remedy)));
+        }
         if file.is_generated && stack_lock_dir(&self.root.dir).is_some() {
             let remedy = "edit `terragrunt.stack.hcl` or the unit's template, run `terragrunt stack generate`, then lock again";
             return Err(refuse("a stack generates it", Some(remedy)));
@@ -400,11 +404,18 @@ fn tool_constraints(graph: &DependencyGraph) -> Vec<Constraint> {
     for (key, module) in &graph.modules {
         for required in &module.required_versions {
             let text = required.to_string();
+
             // The files of a unit's source form the root module.
             let source = CallKey::unit_source();
-            let is_in_source = key.is_empty() && graph.modules.contains_key(&source);
-            let explanation =
-                graph.describe_requirement(if is_in_source { &source } else { key }, &text);
+            // Name the call that the user has written, and not one within its download.
+            let mut callers = graph.calls_leading_to(key).into_iter();
+            let own = callers.find(|(_, _, call)| !DependencyGraph::is_downloaded(&call.location));
+            let named = match own {
+                Some((own, ..)) => own,
+                None if graph.modules.contains_key(&source) => &source,
+                None => key,
+            };
+            let explanation = graph.describe_requirement(named, &text);
             let place = format!("module `{key}`");
             constraints.push(Constraint { text, explanation, place, access: downloaded_in(key) });
         }

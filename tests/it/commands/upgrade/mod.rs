@@ -8,6 +8,7 @@ mod git;
 mod held_back;
 mod locals;
 mod pull_request;
+mod recorded;
 mod silent_losses;
 mod stages;
 
