@@ -13,10 +13,12 @@ mod recipe;
 mod skipped;
 #[cfg(target_arch = "x86_64")]
 mod transcript;
+mod workflow;
 
 mod adopt;
 mod air_gap;
 mod artifactory_nexus;
+mod bots;
 mod changes;
 mod ci;
 mod demo;
