@@ -119,7 +119,7 @@ pub(super) fn is_config_file(name: &str) -> bool {
 /// The configuration files outside `dir` that its `links` lead to. `dir` and the result are canonical.
 pub(super) fn linked_files(dir: &Path, links: &[OsString]) -> Vec<PathBuf> {
     let links = links.iter().filter(|name| is_config_file(&name.to_string_lossy()));
-    let targets = links.filter_map(|name| fs::canonicalize(&dir.join(name)).ok());
+    let targets = links.filter_map(|name| fs::canonicalize(dir.join(name)).ok());
     targets.filter(|target| target.parent() != Some(dir)).collect()
 }
 

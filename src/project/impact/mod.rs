@@ -143,7 +143,7 @@ impl ImpactSearch {
 
         let other_variables = || root.unit_variable_names(new);
         share_large_stack(|| {
-            difference.check_unit(&usage, &call.location, other_variables, impact)
+            difference.check_unit(&usage, &call.location, other_variables, impact);
         });
         Ok(())
     }

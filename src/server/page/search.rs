@@ -235,7 +235,7 @@ fn split_words(text: &str) -> Vec<String> {
         let word = word.trim_matches(QUOTES).trim_end_matches('/');
         match words.last_mut() {
             Some(last) if last.ends_with(OPERATORS) || last.ends_with(',') => {
-                last.extend([" ", word])
+                last.extend([" ", word]);
             }
             Some(_) | None => words.push(word.to_owned()),
         }

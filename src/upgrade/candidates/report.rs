@@ -291,7 +291,7 @@ impl UpgradePlan<'_> {
         }
 
         // The lock file may spell the package of a call in another way.
-        let mut dependencies = BTreeSet::from_iter(self.before.dependencies.keys());
+        let mut dependencies: BTreeSet<_> = self.before.dependencies.keys().collect();
         dependencies.extend(after.keys().map(|(id, _)| id));
         releases.retain(|key, _| after.contains_key(key) || !dependencies.contains(&key.0));
 
