@@ -61,6 +61,8 @@ jobs:
         with:
           ref: ${{ github.event.pull_request.head.sha }}
           fetch-depth: 0
+          # An empty submodule would look like a module without calls, whose lock entries can go.
+          submodules: recursive
           persist-credentials: false
 
       - name: Lock and compare
