@@ -55,10 +55,15 @@ async fn check_root(root: &ConfiguredRoot<'_>, resolved: &ResolvedRoot) -> Vec<D
 
         root.module_resolver.register_call_host(&called.call);
         if let Some(held) = root.module_resolver.check_locked_age(&module.addr, version).await {
-            // Other calls of the module may have other versions, which can stay.
-            let call = ModuleSelector::Call(key.to_string());
+            // Calls with another version can stay. The address is better where it will do, because root
+            // modules that share a local module may call that by different names.
+            let name = if has_one_version(resolved, &module.addr, version) {
+                module.addr.to_string()
+            } else {
+                ModuleSelector::Call(key.to_string()).to_string()
+            };
             let older = older_module(root, &module.addr, version).await;
-            held_back.entry(held).or_default().extend(older.map(|older| format!("{call}@{older}")));
+            held_back.entry(held).or_default().extend(older.map(|older| format!("{name}@{older}")));
         }
     }
 
@@ -70,6 +75,15 @@ async fn check_root(root: &ConfiguredRoot<'_>, resolved: &ResolvedRoot) -> Vec<D
         error.in_root("check", root.name.as_deref())
     });
     errors.collect()
+}
+
+/// Whether all calls of the module `addr` have `version`.
+fn has_one_version(resolved: &ResolvedRoot, addr: &ModuleAddr, version: &ModuleVersion) -> bool {
+    resolved.calls().values().all(|called| {
+        let is_of_module =
+            matches!(&called.call.source, ModuleSource::Registry(module) if module.addr == *addr);
+        !is_of_module || called.version.as_ref() == Some(version)
+    })
 }
 
 fn package_id(addr: &ProviderAddr, version: &Version) -> PackageId {

@@ -91,7 +91,7 @@ fn hint_of_check_leads_back_to_the_older_release() {
         fixture.cx.write("provender.hcl", WEEK);
 
         let failure = run_line(&fixture, "check").expect_code(exit_code::NOT_FOUND);
-        for release in [format!("{HOST}/acme/net@1.0.0"), "module.far@1.0.0".to_owned()] {
+        for release in [format!("{HOST}/acme/net@1.0.0"), format!("{HOST}/acme/far/any@1.0.0")] {
             let line = format!("upgrade --recursive {release} --allow-downgrade");
             assert!(failure.stderr.contains(&line), "{failure}");
             run_line(&fixture, &line).expect_code(0);
