@@ -501,6 +501,7 @@ impl<'c> UnitSourceVerifier<'c> {
             refused_key: None,
             fingerprint: if is_intact { comparison.fingerprint.clone() } else { None },
             edits,
+            generated: BTreeMap::new(),
         };
         if !self.is_same_download || self.record.as_ref() != Some(&record) {
             record.write(self.expected.downloaded, &self.files.module_dir);

@@ -11,6 +11,7 @@ use provender_foundation::fs::{self, DiskError, Durability};
 use provender_foundation::hcl::MAX_HCL_BYTES;
 use provender_packages::report::format_names;
 
+use crate::unit_source::record::VerificationRecord;
 use crate::unit_source::repair::{DEFAULT_DATA_DIR, download_hint};
 
 const RECORD_NAME: &str = "generated";
@@ -92,19 +93,16 @@ impl<'g> GeneratedFiles<'g> {
     /// Adds the files of the present blocks to the record.
     pub(super) fn record(&self) -> Result<(), DiskError> {
         let all: Digests = self.earlier.clone().into_iter().chain(self.present.clone()).collect();
-        if all == self.recorded { Ok(()) } else { self.write(&all) }
+        if all == self.recorded { Ok(()) } else { write_record(self.downloaded, &all) }
     }
 
     /// Drops the [removed](Self::removed) files from the record, once the download is right without them.
     pub(super) fn forget_removed(&self) -> Result<(), DiskError> {
-        if self.removed().next().is_none() { Ok(()) } else { self.write(&self.present) }
-    }
-
-    fn write(&self, files: &Digests) -> Result<(), DiskError> {
-        let files: BTreeMap<_, _> =
-            files.iter().map(|(name, digest)| (format!("/{name}"), digest)).collect();
-        let text = serde_json::to_vec(&files).unwrap_or_default();
-        fs::write_atomically(&self.downloaded.record_path(RECORD_NAME), &text, Durability::Unsynced)
+        if self.removed().next().is_none() {
+            Ok(())
+        } else {
+            write_record(self.downloaded, &self.present)
+        }
     }
 
     /// The error that stops a run for the files `names`. Its hint deletes them and the `others`.
@@ -126,6 +124,26 @@ impl<'g> GeneratedFiles<'g> {
         let hint = download_hint(self.downloaded, &Vec::from_iter(files));
         ErrorKind::Verification.error(message).hint(hint)
     }
+}
+
+/// Adds the files that an earlier build has recorded with the check of a locked source.
+pub(super) fn migrate_record(
+    downloaded: &DownloadedSource,
+    module_dir: &Path,
+) -> Result<(), DiskError> {
+    VerificationRecord::move_generated(downloaded, |earlier| {
+        let mut files = read_record(downloaded, module_dir);
+        // That build has also listed the paths at which a block wrote nothing.
+        files.extend(earlier.into_iter().filter(|(_, digest)| digest.is_some()));
+        write_record(downloaded, &files)
+    })
+}
+
+fn write_record(downloaded: &DownloadedSource, files: &Digests) -> Result<(), DiskError> {
+    let files: BTreeMap<_, _> =
+        files.iter().map(|(name, digest)| (format!("/{name}"), digest)).collect();
+    let text = serde_json::to_vec(&files).unwrap_or_default();
+    fs::write_atomically(&downloaded.record_path(RECORD_NAME), &text, Durability::Unsynced)
 }
 
 /// A key of the record that starts with `/` is a path from the download, and any other from the module.

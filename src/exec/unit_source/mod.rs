@@ -40,7 +40,7 @@ use crate::tool_call::{ShimCheck, ToolCall, ToolCommand};
 use crate::working_dir::{LoadedUnit, WorkingDir};
 use comparison::{Occasion, UnitSourceVerifier};
 use expected::{ExpectedSource, Pin, locked_call};
-use generated::GeneratedFiles;
+use generated::{GeneratedFiles, migrate_record};
 use unpinned::UnpinnedDownload;
 
 pub(super) use repair::download_hint;
@@ -63,6 +63,8 @@ pub(super) async fn check_unit_source(
     // may run the tool in another directory than that of the generated files.
     let is_unread = dir.invocation.terragrunt.is_on("config", context.environment);
     let blocks = (!is_unread && has_unit_file(&dir.path)).then_some(download);
+
+    migrate_record(downloaded, &dir.path)?;
 
     // Terragrunt has written these files, even if the run stops below.
     let generated = &GeneratedFiles::read(downloaded, &dir.path, blocks);
@@ -208,6 +210,7 @@ pub async fn verify_unit_source(
     let context = &context.for_root(&unit.dir, context.tool_choice())?;
     let mode = ShimCheck::Full;
     let expected = ExpectedSource { context, unit, downloaded, download, call: &call, pin, mode };
+    migrate_record(downloaded, &expected.module_dir())?;
     let generated = &GeneratedFiles::read(downloaded, &expected.module_dir(), Some(download));
     let is_after_hook = download.has_hook_before(None);
     let verifier = UnitSourceVerifier::new(

@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use provender_configuration::{DownloadedSource, SOURCE_VERSION_FILE};
 use provender_foundation::archive::FileList;
-use provender_foundation::fs::{self, ConfinedPath, Durability};
+use provender_foundation::fs::{self, ConfinedPath, DiskError, Durability};
 use provender_protocols::login::oauth::random_bytes;
 
 const RECORD_NAME: &str = "source";
@@ -35,6 +35,9 @@ pub(super) struct VerificationRecord {
     pub(super) fingerprint: Option<String>,
     /// The files that were written after the download, each with its digest unless it was removed.
     pub(super) edits: BTreeMap<String, Option<String>>,
+    /// The same for generated files, until [`Self::move_generated`] has moved them to their own record.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) generated: BTreeMap<String, Option<String>>,
 }
 
 impl VerificationRecord {
@@ -64,6 +67,22 @@ impl VerificationRecord {
         if let Ok(text) = serde_json::to_vec(&self) {
             write(&downloaded.record_path(RECORD_NAME), &text);
         }
+    }
+
+    /// Hands the generated files that an earlier build has listed in this record to `store`, and then
+    /// drops them here. Otherwise the file of a removed block would pass for that of a hook.
+    pub(super) fn move_generated(
+        downloaded: &DownloadedSource,
+        store: impl FnOnce(BTreeMap<String, Option<String>>) -> Result<(), DiskError>,
+    ) -> Result<(), DiskError> {
+        let Some(mut record) = Self::read(downloaded) else { return Ok(()) };
+        if record.generated.is_empty() {
+            return Ok(());
+        }
+
+        store(std::mem::take(&mut record.generated))?;
+        let text = serde_json::to_vec(&record).unwrap_or_default();
+        fs::write_atomically(&downloaded.record_path(RECORD_NAME), &text, Durability::Unsynced)
     }
 
     pub(super) fn files(&self) -> Option<FileList> {

@@ -1,6 +1,10 @@
 //! A download has no file that only another branch generates.
 
 use std::fs;
+use std::path::Path;
+
+use serde_json::Value;
+use walkdir::WalkDir;
 
 use provender_test_support::repository::git;
 use provender_test_support::{Outcome, Reply};
@@ -55,6 +59,40 @@ fn file_of_a_removed_block_is_set_aside_and_that_of_the_source_comes_back() {
             assert_eq!(outcome.stderr.contains("provender/changed"), is_first, "{outcome}");
         }
     }
+}
+
+/// Moves the generated files of the unit in `dir` to the record of its source, as an earlier build kept them.
+fn store_like_an_earlier_build(origins: &Origins, dir: &str) {
+    let entries = WalkDir::new(origins.context().work_dir().join(dir)).into_iter();
+    let mut paths = entries.map(|entry| entry.unwrap().into_path());
+    let record =
+        paths.find(|path| path.extension() == Some("provender-generated".as_ref())).unwrap();
+    let source = record.with_extension("provender-source");
+    let read = |path: &Path| serde_json::from_slice::<Value>(&fs::read(path).unwrap()).unwrap();
+
+    let mut earlier = read(&source);
+    for (name, digest) in read(&record).as_object().unwrap() {
+        earlier["generated"][name.trim_start_matches('/')] = digest.clone();
+    }
+    fs::write(source, earlier.to_string()).unwrap();
+    fs::remove_file(record).unwrap();
+}
+
+#[test]
+fn blocks_that_an_earlier_build_has_recorded_are_known() {
+    let Some(origins) = Origins::new() else { return };
+    let early_hook = HOOK.replace("after_hook", "before_hook").replace("apply", "plan");
+    for (dir, hooks) in [("late", HOOK), ("early", early_hook.as_str())] {
+        plan(&origins, dir, hooks, &generate("more.tf", "")).expect_code(0);
+        store_like_an_earlier_build(&origins, dir);
+    }
+
+    assert_plans_the_source(plan(&origins, "late", HOOK, ""));
+
+    let stopped = plan(&origins, "early", &early_hook, "");
+    assert_stops_for(&stopped, "app/more.tf");
+    origins.live.follow_download_hint("early", &stopped).expect_code(0);
+    assert_plans_the_source(plan(&origins, "early", &early_hook, ""));
 }
 
 /// Plans the unit in `dir`, which has no lock file.
