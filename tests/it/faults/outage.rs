@@ -181,8 +181,8 @@ fn assert_table(subject: Subject, is_warm: bool, is_locked: bool) {
         let outcome = subject.install(&fixture, "later");
 
         assert_eq!(outcome.code == 0, succeeds, "{cell:?}\n{outcome}");
-        // Without a signature, only the archive's digest shows later that the checksums are wrong.
-        if subject != Subject::Unsigned || sums != State::Wrong {
+        // Without a signature, a contradiction shows only after the cache has stood in.
+        if subject != Subject::Unsigned || !cell.contains(&State::Wrong) {
             let warnings = outcome.stderr.matches("warning").count();
             assert_eq!(warnings, usize::from(falls_back), "{outcome}");
         }
