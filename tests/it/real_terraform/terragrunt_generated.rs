@@ -81,7 +81,7 @@ fn store_like_an_earlier_build(origins: &Origins, dir: &str) {
 #[test]
 fn blocks_that_an_earlier_build_has_recorded_are_known() {
     let Some(origins) = Origins::new() else { return };
-    let early_hook = HOOK.replace("after_hook", "before_hook").replace("apply", "plan");
+    let early_hook = HOOK.replace("after_hook", "before_hook").replace("apply", "init");
     for (dir, hooks) in [("late", HOOK), ("early", early_hook.as_str())] {
         plan(&origins, dir, hooks, &generate("more.tf", "")).expect_code(0);
         store_like_an_earlier_build(&origins, dir);
