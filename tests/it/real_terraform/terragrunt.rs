@@ -2,7 +2,9 @@
 
 use std::fs;
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
-use std::path::{Path, PathBuf};
+#[cfg(target_os = "linux")]
+use std::path::Path;
+use std::path::PathBuf;
 use std::time::{Duration, UNIX_EPOCH};
 
 use provender_test_support::archive::{ArchiveEntry, zip};
@@ -112,6 +114,7 @@ impl Live {
     }
 
     /// Runs the `rm` command in the hint of `stopped`, and then `init` in the unit `dir`.
+    #[cfg(target_os = "linux")]
     pub(super) fn follow_download_hint(&self, dir: &str, stopped: &Outcome) -> Outcome {
         let context = &self.base.context;
         let command = stopped.stderr.split('`').find(|text| text.starts_with("rm -f "));
