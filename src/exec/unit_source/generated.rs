@@ -162,7 +162,7 @@ fn read_record(downloaded: &DownloadedSource, module_dir: &Path) -> Digests {
     files.collect()
 }
 
-/// `None` for a path outside of the download, and for one that the tool writes, whoever has created it.
+/// `None` for a path outside of the download, and for one that the tool writes, even if a block created it.
 fn name_in_download(downloaded: &DownloadedSource, path: &Path) -> Option<String> {
     let path = fs::normalize_path(path);
     let name = fs::to_slash_string(path.strip_prefix(&downloaded.dir).ok()?);
